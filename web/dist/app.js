@@ -58,6 +58,7 @@ import {
   perHour,
   perMonth,
   percent,
+  questions,
   recheckSession,
   redirectToIssuer,
   roundMoney,
@@ -81,7 +82,7 @@ import {
   useProblems,
   useRows,
   useSources,
-  vms,
+  vms2 as vms,
   withMore,
   y
 } from "./chunk.js";
@@ -285,6 +286,7 @@ var PAGES = [
   { path: "/projects", page: lazy("Projects") },
   { path: "/projects/*", page: lazy("ProjectPage") },
   { path: "/access", page: lazy("Access") },
+  { path: "/access/sign-on", page: lazy("SignOn") },
   { path: "/audit", page: lazy("Audit") },
   { path: "/settings", page: lazy("Settings") },
   { path: "/settings/*", page: lazy("Settings") }
@@ -357,6 +359,37 @@ function SignInAgain() {
   ] });
 }
 
+// src/shell/review.tsx
+var t3 = text.review;
+var SHOWN_MAX = 100;
+function Messages({ title, messages, more = 0, class: style }) {
+  if (!messages.length) return null;
+  const omitted = more + Math.max(0, messages.length - SHOWN_MAX);
+  return a("ul", { class: `message consequences ${style}`, tabIndex: 0, "aria-label": title, children: [
+    messages.slice(0, SHOWN_MAX).map((message) => a("li", { children: [
+      formatMessage(message),
+      "."
+    ] }, message)),
+    omitted > 0 && a("li", { children: t3.more(omitted) })
+  ] });
+}
+function Ask({ question: { losses, moreLosses, warnings, answer } }) {
+  const isLossy = losses.length > 0;
+  return a(Dialog, { alert: true, title: isLossy ? t3.lossTitle : t3.warningTitle, onClose: () => answer(false), children: [
+    a("p", { children: t3.nothingYet }),
+    a(Messages, { title: t3.losses, messages: losses, more: moreLosses, class: "losses" }),
+    a(Messages, { title: t3.warnings, messages: warnings, class: "warnings" }),
+    a("div", { class: "buttons", children: [
+      a("button", { type: "button", autofocus: isLossy, onClick: () => answer(false), children: t3.back }),
+      a("button", { type: "button", class: isLossy ? "danger" : "main", autofocus: !isLossy, onClick: () => answer(true), children: isLossy ? t3.accept : t3.proceed })
+    ] })
+  ] });
+}
+function Review() {
+  const [first] = useCell(questions);
+  return first ? a(Ask, { question: first }, first) : null;
+}
+
 // src/shell/sign-in-gate.tsx
 function SignInGate({ children }) {
   const user = useCell(session);
@@ -366,6 +399,7 @@ function SignInGate({ children }) {
   return a($, { children: [
     children,
     a(Dialogs, {}),
+    a(Review, {}),
     expired && a(SignInAgain, {})
   ] });
 }

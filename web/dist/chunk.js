@@ -460,6 +460,686 @@ function useCell(cell) {
   return cell.get();
 }
 
+// src/text/count.ts
+var n2 = new Intl.NumberFormat().format;
+var vms = (count2) => count2 === 1 ? "1 VM" : `${n2(count2)} VMs`;
+var listed = (names, last = "and") => [names.slice(0, -1).join(", "), names.at(-1) ?? ""].filter(Boolean).join(` ${last} `);
+var counted = (count2, noun) => `${n2(count2)} ${noun}${count2 === 1 ? "" : "s"}`;
+
+// src/text/common.ts
+var pages = {
+  overview: "Overview",
+  vms: "VMs",
+  groups: "Groups",
+  hosts: "Hosts",
+  operations: "Operations",
+  alerts: "Alerts",
+  events: "Events",
+  cost: "Cost",
+  advice: "Advice",
+  savings: "Savings",
+  budgets: "Budgets",
+  prices: "Prices",
+  capacity: "Capacity",
+  backups: "Backups",
+  stores: "Stores",
+  recovery: "Recovery",
+  networks: "Networks",
+  images: "Images",
+  storage: "Storage",
+  volumes: "Volumes",
+  pools: "Pools",
+  providers: "Providers",
+  policies: "Policies",
+  projects: "Projects",
+  access: "Access",
+  "sign-on": "Single sign-on",
+  audit: "Audit",
+  settings: "Settings",
+  nodes: "Nodes",
+  secrets: "Secrets",
+  places: "Places"
+};
+var states = {
+  underway: "running",
+  rolled_back: "rolled back",
+  done: "done",
+  queued: "queued",
+  running: "running",
+  stuck: "stuck",
+  unwinding: "unwinding",
+  lost: "lost",
+  asleep: "asleep",
+  silent: "unreachable",
+  unattended: "unattended",
+  on_hold: "on hold",
+  refused: "refused",
+  known: "acknowledged",
+  leader: "leader",
+  voter: "voter",
+  learner: "learner",
+  joining: "joining",
+  info: "info",
+  warning: "warning",
+  critical: "critical"
+};
+var kinds = {
+  create: "Create",
+  start: "Start",
+  stop: "Stop",
+  kill: "Power off",
+  reboot: "Reboot",
+  pause: "Pause",
+  resume: "Resume",
+  delete: "Delete",
+  migrate: "Migrate",
+  failover: "Fail over",
+  drain: "Drain",
+  probe: "Probe",
+  restore: "Restore",
+  notify: "Notify",
+  snapshot: "Snapshot",
+  rollback: "Roll back",
+  attach: "Attach volume",
+  detach: "Detach volume",
+  batch: "Many VMs",
+  reset: "Reset",
+  rebuild: "Rebuild",
+  move: "Move disks",
+  backup: "Back up",
+  restore_backup: "Restore backup",
+  store_job: "Job in store",
+  remote_migrate: "Migrate to another site",
+  maintain: "Maintain hosts",
+  rotate_ca: "Replace the CA",
+  shut_down: "Shut down the cluster"
+};
+var shortcuts = [
+  ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],
+  [".", "Open the menu of the focused VM or host"],
+  ["/", "Filter the table"],
+  ["c", "Create, where the page has something to create"],
+  ["t", "Show exact times, or how long ago"],
+  ["?", "Show these keys"]
+];
+var common = {
+  pages,
+  states,
+  kinds,
+  nav: {
+    label: "Pages",
+    menu: "Menu",
+    find: "Search…",
+    skip: "Skip to the page",
+    signOut: "Sign out",
+    scope: (project) => `Your credential is for the project ${project} only.`,
+    closed: "This page is closed to you",
+    granted: "Your credential is limited to VMs, and to some actions on them.",
+    only: (actions2) => `only ${actions2.replaceAll(",", ", ")}`
+  },
+  signIn: {
+    title: "Sign in to NovaCron",
+    credential: "Credential",
+    hint: "The access file that you were given, or the secret in it. “novacron dashboard” signs you in without either.",
+    verb: "Sign in",
+    codeRejected: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
+    again: "Your session has ended",
+    kept: "Sign in again to continue. What you typed is still there.",
+    at: (issuer) => `Sign in with ${issuer}`,
+    or: "or with a credential",
+    refused: (reason) => `The identity provider did not sign you in: ${reason}`,
+    project: "Project",
+    projectHint: "You have roles in several projects. Choose one, and sign in again.",
+    elsewhere: "Sign in on another page, then come back"
+  },
+  missing: { title: "There is no such page", what: (path) => `${path} leads nowhere. Use the navigation, or Ctrl K.` },
+  lazy: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
+  freshness: {
+    at: (time, ago2) => `As of ${time}, ${ago2}`,
+    silent: "No node answers.",
+    stalled: "No events arrive.",
+    frozen: (names) => `Nothing can be changed: ${names.length ? `${listed(names)} ${names.length === 1 ? "is" : "are"} unreachable` : "no majority of the nodes responds"}.`,
+    guests: "Guests keep running.",
+    unread: "Parts of this page could not be read."
+  },
+  footer: {
+    live: "Live",
+    connecting: "Connecting…",
+    lost: "No node answers. What you see may be outdated.",
+    stalled: "No events arrive. What you see may be outdated.",
+    frozen: (node) => `${node} answers, without a majority`,
+    moreLosses: (count2) => `Further losses: ${count2}.`,
+    dismiss: "Dismiss",
+    noResponse: "No node has answered. Try again when the cluster is back.",
+    other: (node) => `Continue at ${node}`,
+    by: (node) => `${node} answers`,
+    running: (count2) => count2 ? `${n2(count2)} in progress` : "Nothing in progress",
+    nothing: "No operations yet.",
+    all: "All operations",
+    sample: "Sample: usage and prices are made up",
+    computed: "The hosts and the cloud are simulated. NovaCron has computed all bills, forecasts and advice."
+  },
+  palette: { title: "Search", label: "A name, address, label or note" },
+  keys: { title: "Keys", all: shortcuts },
+  command: { label: "The same on the command line", copy: "Copy", copied: "Copied" },
+  form: {
+    optional: "optional",
+    file: (label) => `${label}: choose a file`,
+    cancel: "Cancel",
+    close: "Close",
+    save: "Save",
+    delete: "Delete",
+    busy: "One moment…",
+    kept: "I have stored it",
+    download: (file) => `Download ${file}`,
+    confirm: (name) => `Type “${name}” to confirm`,
+    noQuorum: "Nothing can be changed without a majority of the nodes.",
+    unreachable: "No node answers. Nothing was lost: try again when the cluster is back.",
+    noNumber: "must be a number",
+    noTime: "must be a time such as 500ms, 20s or 5m",
+    noKey: "a line is not a public key; keys begin with ssh-ed25519, ssh-rsa or the like",
+    noMs: "must be pairs such as frankfurt=30",
+    noNics: "must be networks such as lab, each with options such as lab,address=10.200.0.5 or lab,bandwidth=100mbit",
+    noEnd: "must be a time such as 8h or 7d",
+    noCounts: "must be pairs such as shop=4",
+    noPairs: "must have one KEY=VALUE on each line",
+    comma: "A comma is part of the value. Put each pair on a line of its own.",
+    size: (sizes) => `= ${sizes.join(", ")}`,
+    small: (number) => `That is very small. For ${number} GiB, type ${number}G.`,
+    noSize: "must be a size such as 2048, 512M or 2G"
+  },
+  review: {
+    lossTitle: "This change takes something away",
+    warningTitle: "Before you continue",
+    nothingYet: "Nothing has been changed yet. If you continue:",
+    losses: "Losses",
+    warnings: "Warnings",
+    more: (count2) => `And ${n2(count2)} more.`,
+    back: "Go back",
+    accept: "Continue anyway",
+    proceed: "Continue",
+    declined: "Nothing was changed."
+  },
+  merge: {
+    both: (field, now2, typed) => `${field} is ${now2} now; you typed ${typed}.`,
+    again: "Save again to set what you typed.",
+    on: "on",
+    off: "off",
+    nothing: "empty"
+  },
+  table: {
+    all: "Select all",
+    pick: (name) => `Select ${name}`,
+    filter: "Filter",
+    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! negates a term"
+  },
+  columns: {
+    name: "Name",
+    state: "State",
+    host: "Host",
+    project: "Project",
+    cpus: "CPUs",
+    use: "CPU usage",
+    memory: "Memory",
+    image: "Image",
+    address: "Address",
+    created: "Created",
+    labels: "Labels",
+    month: "A month"
+  },
+  candidates: {
+    free: "In use",
+    verdict: "Can it take the VM?",
+    country: "Country",
+    latency: "Round trip",
+    here: "the VM is here",
+    chosen: "would be chosen",
+    fits: "yes",
+    cpus: (free, all) => `${free} of ${all} CPUs free`,
+    memory: (free, all) => `${free} of ${all} memory free`,
+    rent: (machine, hour) => `rented ${machine}: ${hour}`
+  }
+};
+
+// src/text/actions.ts
+var verbs = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
+var effects = {
+  start: "The guest boots.",
+  resume: "The guest continues where it was paused.",
+  stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
+  reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
+  pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
+  migrate: "The guest keeps running while it is copied, with a short pause at the end.",
+  delete: "The guest ends, and all its disks are deleted. This cannot be undone."
+};
+var hostVerbs = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirm the end of" };
+var actions = {
+  vmActions: {
+    verbs,
+    effects,
+    title: (verb, name) => `${verb} ${name}?`,
+    many: vms,
+    names: (names, more) => names.join(", ") + (more > 0 ? ` and ${n2(more)} more` : ""),
+    left: (count2) => `${n2(count2)} of the selected VMs are skipped: their state does not allow it.`,
+    force: "Power off at once",
+    forceHint: "The guest is not asked. Data that it has not written to disk is lost.",
+    retained: "The guest ends. Its disks are kept for up to a day, unless their space is needed. Until then you can bring it back under Deleted VMs.",
+    notRetained: (count2) => `The disks of ${n2(count2)} of them cannot be kept, and are deleted at once.`,
+    now: "Delete the disks at once",
+    nowHint: "This cannot be undone. Backups stay.",
+    protected: "It is protected from deletion. To delete it, first turn that off under Change.",
+    target: "To host",
+    best: "The best that fits",
+    load: (host, load2) => `${host} (${load2} in use)`,
+    noTarget: "No other host can take it now. Placement says why.",
+    cluster: (name) => `Cluster ${name}`,
+    toCluster: "Its disks are copied while it runs. Then the guest shuts down, and starts in the other cluster. A passive copy stays here for 7 days.",
+    moveDisks: "The VM is off: its disks move to the other host."
+  },
+  hostVerbs,
+  hosts: {
+    filter: "Filter hosts",
+    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
+    none: "No hosts yet. A host is a [[host]] section in a node's configuration.",
+    zones: "Zones of providers",
+    missing: "There is no such host.",
+    vms,
+    of: (used, all) => `${used} of ${all}`,
+    node: "Node",
+    driver: "Driver",
+    cpu: "CPU",
+    pools: "Pools",
+    can: "Supports",
+    free: "Free disk space",
+    allocated: "Allocated",
+    empty: "No VMs here.",
+    fencing: "Fencing",
+    fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" },
+    ended: "Guests ended",
+    guarded: (others) => `those that may fail over, by the guard${others ? `; ${others === 1 ? "1 other" : `${n2(others)} others`} may still run` : ""}`,
+    endedBy: { agent: "powered off by a fencing agent", person: "confirmed by a person" },
+    meaning: {
+      lost: "Its node does not answer, so the state of its VMs is unknown. They start elsewhere only once it is certain that their guests have ended.",
+      away: "Its node was stopped on purpose and is expected back.",
+      cordoned: "It gets no new VMs. Those on it stay.",
+      draining: "Its VMs are migrating away.",
+      drained: "No VM is left on it: it can be switched off.",
+      emptying: "It is powered off once its VMs have migrated away.",
+      asleep: "It is powered off. The cluster wakes it when it needs its capacity.",
+      waking: "It is being powered on.",
+      unattended: "No node drives it. Its VMs keep running."
+    },
+    cordon: "Cordon",
+    cordonTitle: (name) => `Cordon ${name}?`,
+    cordonEffect: "It gets no new VMs. Those on it stay and keep running.",
+    uncordon: "Open for VMs",
+    restore: "Restore",
+    restoreHint: "Open it for VMs, and bring back those that the drain moved away",
+    drain: "Drain",
+    drainTitle: (name) => `Drain ${name}?`,
+    drainEffect: (leave, stay) => leave + stay === 0 ? "No VMs are on it. It gets no new ones." : `${n2(leave)} of its VMs migrate to other hosts, running.${stay ? ` ${n2(stay)} cannot leave.` : ""} Restore brings them back.`,
+    preview: "What happens to each VM",
+    goesTo: "Goes to",
+    stays: "stays",
+    probe: "Check driver",
+    probeHint: "See whether its driver answers, and how fast",
+    confirm: "Confirm it is off",
+    confirmTitle: (name) => `Is ${name} powered off?`,
+    confirmEffect: "Look at the machine first. Its VMs that may fail over start elsewhere at once. If a guest still runs there, it runs twice and destroys its data.",
+    remove: "Remove",
+    removeTitle: (name) => `Remove ${name}?`,
+    removeEffect: "The cluster forgets the host.",
+    labelTitle: (name) => `Labels of ${name}`,
+    labelHint: "One KEY=VALUE a line. VMs on the host stay where they are.",
+    orphans: "Orphaned disks",
+    orphansHint: "Their VMs started elsewhere without them, or are unknown to the cluster. They are kept until somebody deletes them.",
+    deleteOrphan: (name) => `Delete the disks of ${name}?`,
+    deleteOrphanEffect: (size) => `${size} are deleted for good. If a guest still runs with them, it ends.`,
+    foreign: "VMs outside the cluster",
+    foreignHint: "They run on this machine, and the cluster never touches them. Adopt shows what one would be like if the cluster took it over."
+  },
+  operations: {
+    filter: "Filter operations",
+    none: "No operations.",
+    missing: "There is no such operation, or it ended long ago.",
+    kind: "Operation",
+    of: "Object",
+    message: "Message",
+    asked: "Requested",
+    took: "Duration",
+    nowOn: "VM is on",
+    actions: "Actions",
+    copied: (share2) => `${share2} copied`,
+    batch: (kind) => `${kind} several VMs`,
+    retry: "Retry",
+    resume: "Resume step",
+    retried: "The operation continues.",
+    cancel: "Cancel",
+    cancelTitle: (what) => `Cancel “${what}”?`,
+    cancelVerb: "Cancel operation",
+    letRun: "Let it run",
+    cancelEffect: "What it has done so far is undone.",
+    abandon: "Abandon",
+    abandonTitle: (what) => `Abandon “${what}”?`,
+    abandonEffect: "The operation stops at its current step. The previous desired state is restored.",
+    queues: "Queues",
+    class: "Class",
+    running: "Running",
+    waiting: "Waiting",
+    workers: "Workers",
+    priority: "Priority",
+    failures: "Failures",
+    policy: "Migration policy",
+    partOf: "Part of",
+    ended: "Ended",
+    trace: "Trace",
+    parts: (count2) => count2 === 1 ? "1 part" : `${n2(count2)} parts`
+  },
+  alerts: {
+    filter: "Filter alerts",
+    none: "No alerts.",
+    severity: "Severity",
+    about: "About",
+    summary: "Summary",
+    summaryHint: "One sentence for the notification.",
+    since: "Since",
+    acknowledge: "Acknowledge",
+    acknowledged: (rule, name) => `${rule} ${name}: acknowledged`,
+    silence: "Silence",
+    silenceTitle: (name) => name ? `Silence alerts about ${name}` : "Silence alerts",
+    changeSilence: (name) => `Change the silence ${name}`,
+    silenceEffect: "Nobody is notified until it ends. The alerts stay visible here.",
+    reason: "Reason",
+    reasonHint: "For colleagues who wonder why it is quiet.",
+    rule: "Rule",
+    of: "About",
+    ofHint: "The name of a VM, host or node; empty for all.",
+    everything: "everything",
+    author: "By",
+    until: "Ends",
+    endSilence: "End",
+    silenceEnded: (name) => `Silence ${name} has ended`,
+    testReceivers: "Send a test alert",
+    tested: (accepted) => accepted.length ? `accepted by ${accepted.join(", ")}` : "no receivers are configured in cluster.toml",
+    silences: "Silences",
+    rules: "Rules",
+    newRule: "New rule",
+    changeRule: (name) => `Change the rule ${name}`,
+    condition: "Fires when",
+    lasts: "For",
+    signal: "Signal",
+    test: "Test",
+    testNames: [["above", "is above"], ["below", "is below"], ["rises", "rises by"], ["absent", "does not exist"]],
+    tests: {
+      above: (value) => `above ${value}`,
+      below: (value) => `below ${value}`,
+      rises: (value, within) => `rises by ${value} within ${within}`,
+      absent: () => "is absent"
+    },
+    value: "Value",
+    labelsHint: "Only VMs or hosts with all these labels: KEY=VALUE, one a line.",
+    deleteRule: (name) => `Delete the rule ${name}?`,
+    deleteRuleEffect: "Its alerts are resolved, and it raises none any more."
+  }
+};
+
+// src/text/overview.ts
+var abbreviate = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
+var overview = {
+  overview: {
+    loading: "Looking…",
+    healthy: "All is well.",
+    unknown: "Not known.",
+    frozen: "Nothing can be changed.",
+    unreachable: (unreachable2, all) => unreachable2 ? `${unreachable2} of ${all} nodes are unreachable` : "No majority of the nodes responds",
+    guests: "guests keep running",
+    from: (time, ago2) => time ? `this page is from ${time}, ${ago2}` : "this page may be outdated",
+    problemCount: (count2) => count2 === 1 ? "One thing needs attention." : `${n2(count2)} things need attention.`,
+    problems: "What needs attention",
+    sum: (leader, tolerance, ready, all, asleep = 0) => [
+      all ? `${ready} of ${all} hosts ready${asleep ? `, ${asleep} asleep` : ""}` : "no hosts yet",
+      leader ? `${leader} leads` : "no leader",
+      tolerance === void 0 ? "" : tolerance ? `survives the loss of ${tolerance === 1 ? "1 node" : `${tolerance} nodes`}` : "no further node may fail"
+    ].filter(Boolean).join(" · "),
+    handled: (count2) => count2 === 1 ? "1 more alert is acknowledged or silenced" : `${n2(count2)} more alerts are acknowledged or silenced`,
+    vms,
+    hosts: (count2) => count2 === 1 ? "1 host" : `${n2(count2)} hosts`,
+    hostTitle: (name, count2, load2) => `${name}: ${vms(count2)}, ${load2} allocated`,
+    nodes: (count2) => count2 === 1 ? "1 node" : `${n2(count2)} nodes`,
+    capacity: "Allocated",
+    cpus: "CPUs",
+    memory: "Memory",
+    disk: "Disk",
+    answers: "responds",
+    since: (time) => `since ${time}`,
+    of: (part, whole) => `${part} of ${whole}`,
+    rented: (count2) => !count2 ? "No rented machines" : count2 === 1 ? "1 rented machine" : `${n2(count2)} rented machines`,
+    month: (price2) => `about ${price2} a month`,
+    expected: (amount, month) => `${amount} expected in ${month}`,
+    recent: "Latest operations",
+    nothing: "Nothing has happened yet."
+  },
+  majority: {
+    start: (names) => `Start ${listed(names, "or")}`,
+    enough: (needed, of) => needed === of ? of === 1 ? "" : "All of them are needed." : needed === 1 ? "One of them is enough." : `${needed} of them are enough.`,
+    about: (name, address, since) => `${name}: ${[address, since && `last seen at ${since}`].filter(Boolean).join(", ")}.`,
+    then: "Then everything continues by itself.",
+    copy: "Copy addresses",
+    never: (count2) => count2 === 1 ? "If it can never start again" : count2 === 2 ? "If neither can ever start again" : "If they can never start again",
+    alone: (node) => `${node || "The last node"} can continue alone. Changes that it never received are lost.`,
+    how: "How",
+    noQuorum: "No majority of the nodes responds",
+    noQuorumAdvice: "Check that the nodes run and reach each other. Then everything continues by itself."
+  },
+  problems: {
+    show: "Show",
+    open: "Open",
+    why: "Show why",
+    noReason: "No reason is known.",
+    node: (name) => `Node ${name} is unreachable`,
+    nodeAdvice: (hosts2, guests, last) => [
+      hosts2 ? `${hosts2 === 1 ? "Its host is" : `Its ${hosts2} hosts are`} lost${guests ? `; the state of ${vms(guests)} is unknown` : ", without VMs"}.` : "Its hosts still hold their leases.",
+      "Check the machine and its network.",
+      last ? "If one more node fails, nothing can be changed." : ""
+    ].join(" "),
+    leaderless: "The cluster has no leader",
+    leaderlessAdvice: "VMs keep running. The other nodes elect the next leader within seconds; until then, changes wait.",
+    quorum: "No further node may fail",
+    quorumAdvice: "If one more node is lost, nothing can be changed. Bring the missing nodes back, or add one.",
+    host: (name) => `Host ${name} is lost`,
+    hostAdvice: (guests) => `The state of ${vms(guests)} is unknown. If the machine is off, confirm it: VMs that may fail over then start elsewhere.`,
+    hostEmpty: "It has no VMs. Check the machine and its network, or remove the host.",
+    hostEnded: (guests) => `Its guests have ended. ${vms(guests)} wait for the host or for capacity elsewhere.`,
+    pending: (count2, name) => count2 === 1 ? `${name} has no host` : `${n2(count2)} VMs have no host`,
+    failed: (count2, name) => count2 === 1 ? `${name} has failed` : `${n2(count2)} VMs have failed`,
+    unsafe: (count2, name) => count2 === 1 ? `${name} has no recent backup` : `${n2(count2)} VMs have no recent backup`,
+    unsafeAdvice: (names, count2) => `A disk failure would lose data of ${names.join(", ")}${count2 > names.length ? ` and ${n2(count2 - names.length)} more` : ""}.`,
+    failedTests: (count2) => `The backup of ${vms(count2)} did not boot`,
+    failedTestsAdvice: "A restore might not work.",
+    full: (resource, pool, days) => `${pool ? `Pool ${pool}` : resource === "cpus" ? "CPU capacity" : resource === "disk" ? "Disk space" : "Memory"} ${days ? `will be fully allocated in about ${days === 1 ? "a day" : `${days} days`}` : "is fully allocated"}`,
+    fullAdvice: "New VMs then wait, or are rented.",
+    standby: (project) => `The standby of project ${project} needs attention`,
+    unproven: "Its recovery was never rehearsed.",
+    stuck: (kind, name) => `${kind} ${name} is stuck`,
+    provider: (name, state) => `Provider ${name} is ${state}`,
+    receiver: (name) => `Alerts do not reach the receiver ${name}`,
+    alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
+    alertAdvice: (rule, details) => details ? `Alert ${rule}, ${details}` : `Alert ${rule}`
+  }
+};
+
+// src/text/vms.ts
+var failovers = [
+  ["stay", "Wait for its host"],
+  ["rebuild", "Start elsewhere with new disks from the image"],
+  ["restart", "Start elsewhere with its disks, from a pool or a replica"]
+];
+var runPolicies = [
+  ["on_failure", "Start it again after a crash"],
+  ["always", "Always start it again"],
+  ["manual", "Leave it off"]
+];
+var vmTexts = {
+  vms: {
+    filter: "Filter VMs",
+    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
+    truncated: (count2) => `The first ${n2(count2)}. Filter to look through all.`,
+    noneGranted: "There are no VMs that your credential may see.",
+    loading: "Loading…",
+    none: "Nothing matches the filter.",
+    all: "Show all",
+    selected: (count2) => `${n2(count2)} selected`,
+    clear: "Clear",
+    deleted: "Deleted VMs"
+  },
+  vm: {
+    summary: "Summary",
+    console: "Console",
+    screen: "Screen",
+    window: "Open in a new window",
+    disks: "Disks and snapshots",
+    network: "Network",
+    placement: "Placement",
+    history: "History",
+    on: "on",
+    yes: "yes",
+    failover: "Failover",
+    runPolicy: "Restart",
+    protected: "Deletion protection",
+    missing: (project) => `There is no such VM in the project ${project}.`,
+    startNeeded: "A change waits for the next start. It applies when the VM starts.",
+    restartNeeded: "A change waits for the next start. Reboot the VM to apply it.",
+    change: "Change",
+    changeTitle: (name) => `Change ${name}`,
+    pinHint: "This moves nothing: migrate it there first.",
+    changeRules: "Change size or placement rules",
+    what: "Configuration",
+    addresses: "Addresses",
+    dnsName: "DNS name",
+    rules: "Placement rules",
+    rented: "Rented machine",
+    misplaced: (reason) => `It is in a place that its rules no longer allow: ${reason}. It stays until you move it.`,
+    price: "Price",
+    until: "Will be deleted",
+    id: "ID",
+    recent: "Latest operations",
+    placementHint: "Whether each host could take this VM now, and why not. The best comes first. What this VM uses itself is not counted."
+  },
+  create: {
+    title: "Create VM",
+    first: "Create the first VM",
+    verb: "Create",
+    choose: "Choose…",
+    any: "Any",
+    more: "Disks, network, firmware and labels",
+    failing: "When something fails",
+    where: "Where it may run",
+    rent: "Rent a machine if the hosts are full",
+    plan: "Where it would run",
+    planHint: "Choose an image, and this shows which host would take the VM.",
+    planFields: "Correct the marked fields first.",
+    moreHosts: (count2) => `and ${n2(count2)} more hosts`,
+    openProject: (name) => `Open the project ${name} to change its limits`,
+    exists: (name) => `There is a VM called ${name} already.`,
+    goesTo: (host) => `It would run on ${host}.`,
+    fine: "It can be created.",
+    fixFields: "Correct the marked fields.",
+    import: "From Proxmox VE, VMware or VirtualBox",
+    importHint: "This command brings a VM with its disk and settings. It first shows what becomes of each setting.",
+    failovers,
+    runPolicies,
+    scorings: [["spread", "The emptiest host"], ["pack", "The fullest host that fits"]],
+    fields: {
+      vcpus: "CPUs",
+      memory: "Memory",
+      image: "Image",
+      rootDisk: "Root disk",
+      rootDiskHint: "as the image",
+      sshKeys: "SSH keys",
+      sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
+      network: "Networks",
+      networkHint: (names) => `${names.join(", ")}, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none. For a fixed address: NAME,address=IP.`,
+      publish: "Published ports",
+      publishHint: "Ports of every host that lead to the VM, such as 443, 53/udp, or 8443:443 for its port 443.",
+      disks: "More disks",
+      disksHint: "The size of each, with spaces between them.",
+      pool: "Storage pool",
+      noPool: "Disks on its host",
+      encrypt: "Encrypted disks",
+      labels: "Labels",
+      labelsHint: "KEY=VALUE, one a line.",
+      userData: "cloud-init user data",
+      userDataHint: "Instead of SSH keys.",
+      protected: "Protect it from deletion",
+      stopped: "Do not start it",
+      failover: "If its host is lost",
+      runPolicy: "If the guest ends by itself",
+      priority: "Failover priority",
+      priorityHint: "0 to 100. Higher ones start first.",
+      host: "Only on the host",
+      hostLabels: "Only on hosts labelled",
+      near: "Near VMs labelled",
+      apartFrom: "Apart from VMs labelled",
+      preferApartFrom: "If possible, apart from VMs labelled",
+      until: "Delete it after",
+      untilHint: "Such as 8h or 7d; 28d at most. Budgets count it only until then.",
+      countries: "Only in countries",
+      countriesHint: "Codes such as DE, or territories such as eu.",
+      attested: "Only under agreements",
+      attestedHint: "Such as hipaa or soc2.",
+      latency: "Round trips, at most",
+      latencyHint: "LOCATION=MILLISECONDS, one a line.",
+      domain: "Failure domain",
+      domainHint: "A host label such as rack. Empty: each host by itself.",
+      scoring: "Prefer",
+      price: "Price an hour, at most",
+      priceHint: "Empty: nothing is rented.",
+      provider: "Provider",
+      region: "Region"
+    }
+  },
+  devices: {
+    firmware: "Firmware",
+    firmwares: [["bios", "BIOS"], ["uefi", "UEFI"], ["uefi-secure", "UEFI with Secure Boot"]],
+    diskBus: "Disk bus",
+    buses: [["virtio", "virtio: the fastest"], ["sata", "SATA: needs no drivers"]],
+    tpm: "TPM 2.0",
+    os: "Operating system",
+    systems: [["linux", "Linux or other"], ["windows", "Windows"]],
+    version: "Hardware version",
+    versions: [["2", "2: faster"], ["1", "1"]],
+    model: "CPU model",
+    passed: "Devices",
+    passedHint: "Devices of the host, such as l40s=2. The project needs a quota for each kind.",
+    noCounts: "Write a kind and a number, such as l40s=2.",
+    cdrom: "CD",
+    noCd: "none",
+    emptyDisk: "none: install from the CD",
+    changeCd: "Change CD",
+    changeCdEffect: "The CD changes at once. A guest that has no drive yet gets one at its next start.",
+    rescue: "Boot from CD",
+    rescueEffect: "The guest boots from its CD until it is stopped again.",
+    hasNoCd: "it has no CD"
+  }
+};
+
+// src/text.ts
+var text = { ...common, ...actions, ...overview, ...vmTexts };
+
+// src/api/secret-reads.ts
+var SECRET_READS = [
+  /^\/v1\/projects\/[^/:]+\/backups\/[^/:]+$/,
+  /^\/v1\/events$/,
+  /^\/v1\/events:watch$/,
+  /^\/v1\/projects\/[^/:]+\/vms\/[^/:]+\/snapshots\/[^/:]+$/,
+  /^\/v1\/projects\/[^/:]+\/vms\/[^/:]+\/snapshots$/,
+  /^\/v1\/projects\/[^/:]+\/vms\/[^/:]+$/,
+  /^\/v1\/projects\/[^/:]+\/vms$/,
+  /^\/v1\/projects\/[^/:]+\/vm-groups\/[^/:]+$/,
+  /^\/v1\/projects\/[^/:]+\/vm-groups$/,
+  /^\/v1\/projects\/[^/:]+\/vm-groups\/[^/:]+:explain$/
+];
+
 // src/api/call.ts
 var camel = (name) => name.replace(/_(\w)/g, (_3, letter) => letter.toUpperCase());
 var ApiError = class _ApiError extends Error {
@@ -481,32 +1161,84 @@ var ApiError = class _ApiError extends Error {
 };
 var lastSeen = { revision: "0" };
 var renewal = { ask: async () => void 0 };
-var lossyOutcome = new Cell(void 0);
+var Declined = class extends Error {
+  constructor() {
+    super(text.review.declined);
+  }
+};
+var questions = new Cell([]);
+var unseenEffects = new Cell(void 0);
 var noQuorum = new Cell(false);
 var reads = /* @__PURE__ */ new Set();
 noQuorum.listen(() => reads.forEach((read3) => read3.abort()));
 var NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
-var withFreshness = (path) => noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path;
+var withFreshness = (path) => noQuorum.get() && !NO_FRESHNESS.test(path) ? withQuery(path, "freshness.stale=true") : path;
 var TIMEOUT_MS = 2e4;
+var SLOW_TIMEOUT_MS = 6 * 36e5;
 var BACKGROUND_TIMEOUT_MS = 3e5;
 var RETRY_DELAYS_MS = [200, 600, 1500, 3e3];
 var UI_HEADER = { "x-novacron-ui": "1" };
-async function get(path, signal) {
+var withQuery = (path, query) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
+async function withoutSecrets(path, read3) {
+  const [bare = ""] = path.split("?");
+  if (!SECRET_READS.some((pattern) => pattern.test(bare))) return read3(path);
+  try {
+    return await read3(withQuery(path, "omitSecrets=true"));
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 400 && /omit_?secrets/i.test(error.message)) return read3(path);
+    throw error;
+  }
+}
+async function getWithSecrets(path, signal) {
   return await (await send("GET", path, void 0, signal)).json();
 }
+var get = (path, signal) => withoutSecrets(path, (full) => getWithSecrets(full, signal));
 async function poll(path, timeoutMs) {
   const response = await fetchOnce("GET", path, void 0, AbortSignal.timeout(timeoutMs));
   if (response.status === 401) await renewal.ask();
   if (!response.ok) throw await toApiError(response);
   return await response.json();
 }
-async function change(method, path, body = {}) {
+async function mutate({ method, path, body }, fields) {
   if (noQuorum.get()) throw new ApiError(0, "");
-  const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
-  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-  const response = await afterBackgroundWork(() => method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
-  const outcome = await response.json();
-  if (outcome.losses?.length) lossyOutcome.set(outcome);
+  const mutation = { ...fields, sinceRevision: lastSeen.revision };
+  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, String(value)]));
+  const response = await afterBackgroundWork(() => method === "DELETE" ? send(method, withQuery(path, query.toString())) : send(method, path, { ...body, mutation }));
+  return await response.json();
+}
+async function dryRun(request2) {
+  const response = await mutate(request2, { validateOnly: true });
+  return response.outcome ?? response;
+}
+var ROUTINE_WARNINGS = ["disks", "restart_needed"];
+function effectsOf(outcomes, accepted) {
+  const unseen = (all) => [...new Set(all.map(({ message = "" }) => message))].filter((message) => !accepted.has(message));
+  return {
+    losses: unseen(outcomes.flatMap((outcome) => outcome.losses ?? [])),
+    moreLosses: outcomes.reduce((sum, outcome) => sum + (outcome.moreLosses ?? 0), 0),
+    warnings: unseen(outcomes.flatMap((outcome) => outcome.warnings ?? []))
+  };
+}
+async function review(outcomes, accepted) {
+  const { losses, moreLosses, warnings } = effectsOf(outcomes, accepted);
+  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter(({ what, message = "" }) => !ROUTINE_WARNINGS.includes(what) && !accepted.has(message));
+  if (!losses.length && !serious.length) return;
+  const isAccepted = await new Promise((resolve) => {
+    const answer = (isAccepted2) => {
+      questions.set(questions.get().filter((other) => other.answer !== answer));
+      resolve(isAccepted2);
+    };
+    questions.set([...questions.get(), { losses, moreLosses, warnings, answer }]);
+  });
+  if (!isAccepted) throw new Declined();
+  for (const message of [...losses, ...warnings]) accepted.add(message);
+}
+async function change(method, path, body = {}, accepted = /* @__PURE__ */ new Set()) {
+  const request2 = { method, path, body };
+  await review([await dryRun(request2)], accepted);
+  const outcome = await mutate(request2, { requestId: crypto.randomUUID() });
+  const effects2 = effectsOf([outcome], accepted);
+  if (effects2.losses.length || effects2.warnings.length) unseenEffects.set(effects2);
   return outcome;
 }
 async function afterBackgroundWork(attempt) {
@@ -523,11 +1255,15 @@ async function afterBackgroundWork(attempt) {
 async function post(path, body, signal) {
   return await (await send("POST", path, body, signal)).json();
 }
-async function stream(path, signal) {
-  const response = await fetch(path, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+async function postAndWait(path, body) {
+  const response = await fetchOnce("POST", path, body, void 0, SLOW_TIMEOUT_MS).catch(() => void 0);
+  if (!response?.ok) throw response ? await toApiError(response) : new ApiError(0, "");
+}
+var stream = (path, signal) => withoutSecrets(path, async (full) => {
+  const response = await fetch(full, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
   if (!response.ok || !response.body) throw await toApiError(response);
   return response.body;
-}
+});
 async function send(method, path, body, signal) {
   for (let attempt = 0; ; attempt++) {
     const response = await (method === "GET" ? read(path, signal) : fetchOnce(method, path, body, signal)).catch((error) => {
@@ -554,8 +1290,8 @@ async function read(path, signal) {
     reads.delete(controller);
   }
 }
-function fetchOnce(method, path, body, signal) {
-  const limit = AbortSignal.timeout(TIMEOUT_MS);
+function fetchOnce(method, path, body, signal, timeoutMs = TIMEOUT_MS) {
+  const limit = AbortSignal.timeout(timeoutMs);
   return fetch(path, {
     method,
     headers: body ? { ...UI_HEADER, "content-type": "application/json" } : UI_HEADER,
@@ -719,658 +1455,6 @@ function a3(t7, e3, n3, u3, a4, i3) {
   return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
 }
 
-// src/text/count.ts
-var n2 = new Intl.NumberFormat().format;
-var vms = (count2) => count2 === 1 ? "1 VM" : `${n2(count2)} VMs`;
-var listed = (names, last = "and") => [names.slice(0, -1).join(", "), names.at(-1) ?? ""].filter(Boolean).join(` ${last} `);
-var counted = (count2, noun) => `${n2(count2)} ${noun}${count2 === 1 ? "" : "s"}`;
-
-// src/text/common.ts
-var pages = {
-  overview: "Overview",
-  vms: "VMs",
-  groups: "Groups",
-  hosts: "Hosts",
-  operations: "Operations",
-  alerts: "Alerts",
-  events: "Events",
-  cost: "Cost",
-  advice: "Advice",
-  savings: "Savings",
-  budgets: "Budgets",
-  prices: "Prices",
-  capacity: "Capacity",
-  backups: "Backups",
-  stores: "Stores",
-  recovery: "Recovery",
-  networks: "Networks",
-  images: "Images",
-  storage: "Storage",
-  volumes: "Volumes",
-  pools: "Pools",
-  providers: "Providers",
-  policies: "Policies",
-  projects: "Projects",
-  access: "Access",
-  audit: "Audit",
-  settings: "Settings",
-  nodes: "Nodes",
-  secrets: "Secrets",
-  places: "Places"
-};
-var states = {
-  underway: "running",
-  rolled_back: "rolled back",
-  done: "done",
-  queued: "queued",
-  running: "running",
-  stuck: "stuck",
-  unwinding: "unwinding",
-  lost: "lost",
-  asleep: "asleep",
-  silent: "unreachable",
-  unattended: "unattended",
-  on_hold: "on hold",
-  refused: "refused",
-  known: "acknowledged",
-  leader: "leader",
-  voter: "voter",
-  learner: "learner",
-  joining: "joining",
-  info: "info",
-  warning: "warning",
-  critical: "critical"
-};
-var kinds = {
-  create: "Create",
-  start: "Start",
-  stop: "Stop",
-  kill: "Power off",
-  reboot: "Reboot",
-  pause: "Pause",
-  resume: "Resume",
-  delete: "Delete",
-  migrate: "Migrate",
-  failover: "Fail over",
-  drain: "Drain",
-  probe: "Probe",
-  restore: "Restore",
-  notify: "Notify",
-  snapshot: "Snapshot",
-  rollback: "Roll back",
-  attach: "Attach volume",
-  detach: "Detach volume",
-  batch: "Many VMs",
-  reset: "Reset",
-  rebuild: "Rebuild",
-  move: "Move disks",
-  backup: "Back up",
-  restore_backup: "Restore backup",
-  store_job: "Job in store",
-  remote_migrate: "Migrate to another site",
-  maintain: "Maintain hosts",
-  rotate_ca: "Replace the CA",
-  shut_down: "Shut down the cluster"
-};
-var shortcuts = [
-  ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],
-  [".", "Open the menu of the focused VM or host"],
-  ["/", "Filter the table"],
-  ["c", "Create, where the page has something to create"],
-  ["t", "Show exact times, or how long ago"],
-  ["?", "Show these keys"]
-];
-var common = {
-  pages,
-  states,
-  kinds,
-  nav: {
-    label: "Pages",
-    menu: "Menu",
-    find: "Search…",
-    skip: "Skip to the page",
-    signOut: "Sign out",
-    scope: (project) => `Your credential is for the project ${project} only.`,
-    closed: "This page is closed to you",
-    granted: "Your credential is limited to VMs, and to some actions on them.",
-    only: (actions2) => `only ${actions2.replaceAll(",", ", ")}`
-  },
-  signIn: {
-    title: "Sign in to NovaCron",
-    credential: "Credential",
-    hint: "The access file that you were given, or the secret in it. “novacron dashboard” signs you in without either.",
-    verb: "Sign in",
-    codeRejected: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
-    again: "Your session has ended",
-    kept: "Sign in again to continue. What you typed is still there.",
-    at: (issuer) => `Sign in with ${issuer}`,
-    or: "or with a credential",
-    refused: (reason) => `The identity provider did not sign you in: ${reason}`,
-    project: "Project",
-    projectHint: "You have roles in several projects. Choose one, and sign in again.",
-    elsewhere: "Sign in on another page, then come back"
-  },
-  missing: { title: "There is no such page", what: (path) => `${path} leads nowhere. Use the navigation, or Ctrl K.` },
-  lazy: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
-  freshness: {
-    at: (time, ago2) => `As of ${time}, ${ago2}`,
-    silent: "No node answers.",
-    stalled: "No events arrive.",
-    frozen: (names) => `Nothing can be changed: ${names.length ? `${listed(names)} ${names.length === 1 ? "is" : "are"} unreachable` : "no majority of the nodes responds"}.`,
-    guests: "Guests keep running.",
-    unread: "Parts of this page could not be read."
-  },
-  footer: {
-    live: "Live",
-    connecting: "Connecting…",
-    lost: "No node answers. What you see may be outdated.",
-    stalled: "No events arrive. What you see may be outdated.",
-    frozen: (node) => `${node} answers, without a majority`,
-    moreLosses: (count2) => `Further losses: ${count2}.`,
-    dismiss: "Dismiss",
-    noResponse: "No node has answered. Try again when the cluster is back.",
-    other: (node) => `Continue at ${node}`,
-    by: (node) => `${node} answers`,
-    running: (count2) => count2 ? `${n2(count2)} in progress` : "Nothing in progress",
-    nothing: "No operations yet.",
-    all: "All operations",
-    sample: "Sample: usage and prices are made up",
-    computed: "The hosts and the cloud are simulated. NovaCron has computed all bills, forecasts and advice."
-  },
-  palette: { title: "Search", label: "A name, address, label or note" },
-  keys: { title: "Keys", all: shortcuts },
-  command: { label: "The same on the command line", copy: "Copy", copied: "Copied" },
-  form: {
-    optional: "optional",
-    file: (label) => `${label}: choose a file`,
-    cancel: "Cancel",
-    close: "Close",
-    save: "Save",
-    delete: "Delete",
-    busy: "One moment…",
-    kept: "I have stored it",
-    download: (file) => `Download ${file}`,
-    confirm: (name) => `Type “${name}” to confirm`,
-    noQuorum: "Nothing can be changed without a majority of the nodes.",
-    unreachable: "No node answers. Nothing was lost: try again when the cluster is back.",
-    noNumber: "must be a number",
-    noTime: "must be a time such as 500ms, 20s or 5m",
-    noKey: "a line is not a public key; keys begin with ssh-ed25519, ssh-rsa or the like",
-    noMs: "must be pairs such as frankfurt=30",
-    noNics: "must be networks such as lab, each with options such as lab,address=10.200.0.5 or lab,bandwidth=100mbit",
-    noEnd: "must be a time such as 8h or 7d",
-    noSize: "must be a size such as 2048, 512M or 2G"
-  },
-  merge: {
-    both: (field, now2, typed) => `${field} is ${now2} now; you typed ${typed}.`,
-    again: "Save again to set what you typed.",
-    on: "on",
-    off: "off",
-    nothing: "empty"
-  },
-  table: {
-    all: "Select all",
-    pick: (name) => `Select ${name}`,
-    filter: "Filter",
-    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! negates a term"
-  },
-  columns: {
-    name: "Name",
-    state: "State",
-    host: "Host",
-    project: "Project",
-    cpus: "CPUs",
-    use: "CPU usage",
-    memory: "Memory",
-    image: "Image",
-    address: "Address",
-    created: "Created",
-    labels: "Labels",
-    month: "A month"
-  },
-  candidates: {
-    free: "In use",
-    verdict: "Can it take the VM?",
-    country: "Country",
-    latency: "Round trip",
-    here: "the VM is here",
-    chosen: "would be chosen",
-    fits: "yes",
-    cpus: (free, all) => `${free} of ${all} CPUs free`,
-    memory: (free, all) => `${free} of ${all} memory free`,
-    rent: (machine, hour) => `rented ${machine}: ${hour}`
-  }
-};
-
-// src/text/actions.ts
-var verbs = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
-var effects = {
-  start: "The guest boots.",
-  resume: "The guest continues where it was paused.",
-  stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
-  reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
-  pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
-  migrate: "The guest keeps running while it is copied, with a short pause at the end.",
-  delete: "The guest ends, and all its disks are deleted. This cannot be undone."
-};
-var hostVerbs = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirm the end of" };
-var actions = {
-  vmActions: {
-    verbs,
-    effects,
-    title: (verb, name) => `${verb} ${name}?`,
-    many: vms,
-    names: (names, more) => names.join(", ") + (more > 0 ? ` and ${n2(more)} more` : ""),
-    left: (count2) => `${n2(count2)} of the selected VMs are skipped: their state does not allow it.`,
-    force: "Power off at once",
-    forceHint: "The guest is not asked. Data that it has not written to disk is lost.",
-    retained: "The guest ends. Its disks are kept for up to a day, unless their space is needed. Until then you can bring it back under Deleted VMs.",
-    notRetained: (count2) => `The disks of ${n2(count2)} of them cannot be kept, and are deleted at once.`,
-    now: "Delete the disks at once",
-    nowHint: "This cannot be undone. Backups stay.",
-    protected: "It is protected from deletion. To delete it, first turn that off under Change.",
-    target: "To host",
-    best: "The best that fits",
-    load: (host, load2) => `${host} (${load2} in use)`,
-    noTarget: "No other host can take it now. Placement says why.",
-    cluster: (name) => `Cluster ${name}`,
-    toCluster: "Its disks are copied while it runs. Then the guest shuts down, and starts in the other cluster. A passive copy stays here for 7 days.",
-    moveDisks: "The VM is off: its disks move to the other host."
-  },
-  hostVerbs,
-  hosts: {
-    filter: "Filter hosts",
-    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
-    none: "No hosts yet. A host is a [[host]] section in a node's configuration.",
-    zones: "Zones of providers",
-    missing: "There is no such host.",
-    vms,
-    of: (used, all) => `${used} of ${all}`,
-    node: "Node",
-    driver: "Driver",
-    cpu: "CPU",
-    pools: "Pools",
-    can: "Supports",
-    free: "Free disk space",
-    allocated: "Allocated",
-    empty: "No VMs here.",
-    fencing: "Fencing",
-    fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" },
-    ended: "Guests ended",
-    guarded: (others) => `those that may fail over, by the guard${others ? `; ${others === 1 ? "1 other" : `${n2(others)} others`} may still run` : ""}`,
-    endedBy: { agent: "powered off by a fencing agent", person: "confirmed by a person" },
-    meaning: {
-      lost: "Its node does not answer, so the state of its VMs is unknown. They start elsewhere only once it is certain that their guests have ended.",
-      away: "Its node was stopped on purpose and is expected back.",
-      cordoned: "It gets no new VMs. Those on it stay.",
-      draining: "Its VMs are migrating away.",
-      drained: "No VM is left on it: it can be switched off.",
-      emptying: "It is powered off once its VMs have migrated away.",
-      asleep: "It is powered off. The cluster wakes it when it needs its capacity.",
-      waking: "It is being powered on.",
-      unattended: "No node drives it. Its VMs keep running."
-    },
-    cordon: "Cordon",
-    cordonTitle: (name) => `Cordon ${name}?`,
-    cordonEffect: "It gets no new VMs. Those on it stay and keep running.",
-    uncordon: "Open for VMs",
-    restore: "Restore",
-    restoreHint: "Open it for VMs, and bring back those that the drain moved away",
-    drain: "Drain",
-    drainTitle: (name) => `Drain ${name}?`,
-    drainEffect: (leave, stay) => leave + stay === 0 ? "No VMs are on it. It gets no new ones." : `${n2(leave)} of its VMs migrate to other hosts, running.${stay ? ` ${n2(stay)} cannot leave.` : ""} Restore brings them back.`,
-    preview: "What happens to each VM",
-    goesTo: "Goes to",
-    stays: "stays",
-    probe: "Check driver",
-    probeHint: "See whether its driver answers, and how fast",
-    confirm: "Confirm it is off",
-    confirmTitle: (name) => `Is ${name} powered off?`,
-    confirmEffect: "Look at the machine first. Its VMs that may fail over start elsewhere at once. If a guest still runs there, it runs twice and destroys its data.",
-    remove: "Remove",
-    removeTitle: (name) => `Remove ${name}?`,
-    removeEffect: "The cluster forgets the host.",
-    labelTitle: (name) => `Labels of ${name}`,
-    labelHint: "One KEY=VALUE a line. VMs on the host stay where they are.",
-    orphans: "Orphaned disks",
-    orphansHint: "Their VMs started elsewhere without them, or are unknown to the cluster. They are kept until somebody deletes them.",
-    deleteOrphan: (name) => `Delete the disks of ${name}?`,
-    deleteOrphanEffect: (size) => `${size} are deleted for good. If a guest still runs with them, it ends.`,
-    foreign: "VMs outside the cluster",
-    foreignHint: "They run on this machine, and the cluster never touches them. The command shows what one would be like if the cluster took it over."
-  },
-  operations: {
-    filter: "Filter operations",
-    none: "No operations.",
-    missing: "There is no such operation, or it ended long ago.",
-    kind: "Operation",
-    of: "Object",
-    message: "Message",
-    asked: "Requested",
-    took: "Duration",
-    nowOn: "VM is on",
-    actions: "Actions",
-    copied: (share2) => `${share2} copied`,
-    batch: (kind) => `${kind} several VMs`,
-    retry: "Retry",
-    resume: "Resume step",
-    retried: "The operation continues.",
-    cancel: "Cancel",
-    cancelTitle: (what) => `Cancel “${what}”?`,
-    cancelVerb: "Cancel operation",
-    letRun: "Let it run",
-    cancelEffect: "What it has done so far is undone.",
-    abandon: "Abandon",
-    abandonTitle: (what) => `Abandon “${what}”?`,
-    abandonEffect: "The operation stops at its current step. The previous desired state is restored.",
-    queues: "Queues",
-    class: "Class",
-    running: "Running",
-    waiting: "Waiting",
-    workers: "Workers",
-    priority: "Priority",
-    failures: "Failures",
-    policy: "Migration policy",
-    partOf: "Part of",
-    ended: "Ended",
-    trace: "Trace",
-    parts: (count2) => count2 === 1 ? "1 part" : `${n2(count2)} parts`
-  },
-  alerts: {
-    filter: "Filter alerts",
-    none: "No alerts.",
-    severity: "Severity",
-    about: "About",
-    summary: "Summary",
-    summaryHint: "One sentence for the notification.",
-    since: "Since",
-    acknowledge: "Acknowledge",
-    acknowledged: (rule, name) => `${rule} ${name}: acknowledged`,
-    silence: "Silence",
-    silenceTitle: (name) => name ? `Silence alerts about ${name}` : "Silence alerts",
-    silenceEffect: "Nobody is notified until it ends. The alerts stay visible here.",
-    reason: "Reason",
-    reasonHint: "For colleagues who wonder why it is quiet.",
-    hours: "Hours",
-    rule: "Rule",
-    ruleHint: "Empty for all rules.",
-    of: "About",
-    ofHint: "The name of a VM, host or node; empty for all.",
-    everything: "everything",
-    author: "By",
-    until: "Ends",
-    endSilence: "End",
-    silenceEnded: (name) => `Silence ${name} has ended`,
-    testReceivers: "Send a test alert",
-    tested: (accepted) => accepted.length ? `accepted by ${accepted.join(", ")}` : "no receivers are configured in cluster.toml",
-    silences: "Silences",
-    rules: "Rules",
-    newRule: "New rule",
-    changeRule: (name) => `Change the rule ${name}`,
-    condition: "Fires when",
-    lasts: "For",
-    signal: "Signal",
-    test: "Test",
-    testNames: [["above", "is above"], ["below", "is below"], ["rises", "rises by"], ["absent", "does not exist"]],
-    tests: {
-      above: (value) => `above ${value}`,
-      below: (value) => `below ${value}`,
-      rises: (value, within) => `rises by ${value} within ${within}`,
-      absent: () => "is absent"
-    },
-    value: "Value",
-    within: "Within, seconds",
-    withinHint: "Only for “rises by”.",
-    forSeconds: "Lasts, seconds",
-    labelsHint: "Only VMs or hosts with all these labels: KEY=VALUE, one a line.",
-    deleteRule: (name) => `Delete the rule ${name}?`,
-    deleteRuleEffect: "Its alerts are resolved, and it raises none any more."
-  }
-};
-
-// src/text/overview.ts
-var abbreviate = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
-var overview = {
-  overview: {
-    loading: "Looking…",
-    healthy: "All is well.",
-    unknown: "Not known.",
-    frozen: "Nothing can be changed.",
-    unreachable: (unreachable2, all) => unreachable2 ? `${unreachable2} of ${all} nodes are unreachable` : "No majority of the nodes responds",
-    guests: "guests keep running",
-    from: (time, ago2) => time ? `this page is from ${time}, ${ago2}` : "this page may be outdated",
-    problemCount: (count2) => count2 === 1 ? "One thing needs attention." : `${n2(count2)} things need attention.`,
-    problems: "What needs attention",
-    sum: (leader, tolerance, ready, all, asleep = 0) => [
-      all ? `${ready} of ${all} hosts ready${asleep ? `, ${asleep} asleep` : ""}` : "no hosts yet",
-      leader ? `${leader} leads` : "no leader",
-      tolerance === void 0 ? "" : tolerance ? `survives the loss of ${tolerance === 1 ? "1 node" : `${tolerance} nodes`}` : "no further node may fail"
-    ].filter(Boolean).join(" · "),
-    handled: (count2) => count2 === 1 ? "1 more alert is acknowledged or silenced" : `${n2(count2)} more alerts are acknowledged or silenced`,
-    vms,
-    hosts: (count2) => count2 === 1 ? "1 host" : `${n2(count2)} hosts`,
-    hostTitle: (name, count2, load2) => `${name}: ${vms(count2)}, ${load2} allocated`,
-    nodes: (count2) => count2 === 1 ? "1 node" : `${n2(count2)} nodes`,
-    capacity: "Allocated",
-    cpus: "CPUs",
-    memory: "Memory",
-    disk: "Disk",
-    answers: "responds",
-    since: (time) => `since ${time}`,
-    of: (part, whole) => `${part} of ${whole}`,
-    rented: (count2) => !count2 ? "No rented machines" : count2 === 1 ? "1 rented machine" : `${n2(count2)} rented machines`,
-    month: (price2) => `about ${price2} a month`,
-    expected: (amount, month) => `${amount} expected in ${month}`,
-    recent: "Latest operations",
-    nothing: "Nothing has happened yet."
-  },
-  majority: {
-    start: (names) => `Start ${listed(names, "or")}`,
-    enough: (needed, of) => needed === of ? of === 1 ? "" : "All of them are needed." : needed === 1 ? "One of them is enough." : `${needed} of them are enough.`,
-    about: (name, address, since) => `${name}: ${[address, since && `last seen at ${since}`].filter(Boolean).join(", ")}.`,
-    then: "Then everything continues by itself.",
-    copy: "Copy addresses",
-    never: (count2) => count2 === 1 ? "If it can never start again" : count2 === 2 ? "If neither can ever start again" : "If they can never start again",
-    alone: (node) => `${node || "The last node"} can continue alone. Changes that it never received are lost.`,
-    how: "How",
-    noQuorum: "No majority of the nodes responds",
-    noQuorumAdvice: "Check that the nodes run and reach each other. Then everything continues by itself."
-  },
-  problems: {
-    show: "Show",
-    open: "Open",
-    why: "Show why",
-    noReason: "No reason is known.",
-    node: (name) => `Node ${name} is unreachable`,
-    nodeAdvice: (hosts2, guests, last) => [
-      hosts2 ? `${hosts2 === 1 ? "Its host is" : `Its ${hosts2} hosts are`} lost; the state of ${vms(guests)} is unknown.` : "Its hosts still hold their leases.",
-      "Check the machine and its network.",
-      last ? "If one more node fails, nothing can be changed." : ""
-    ].join(" "),
-    leaderless: "The cluster has no leader",
-    leaderlessAdvice: "VMs keep running. The other nodes elect the next leader within seconds; until then, changes wait.",
-    quorum: "No further node may fail",
-    quorumAdvice: "If one more node is lost, nothing can be changed. Bring the missing nodes back, or add one.",
-    host: (name) => `Host ${name} is lost`,
-    hostAdvice: (guests) => `The state of ${vms(guests)} is unknown. If the machine is off, confirm it: VMs that may fail over then start elsewhere.`,
-    hostEnded: (guests) => `Its guests have ended. ${vms(guests)} wait for the host or for capacity elsewhere.`,
-    pending: (count2, name) => count2 === 1 ? `${name} has no host` : `${n2(count2)} VMs have no host`,
-    failed: (count2, name) => count2 === 1 ? `${name} has failed` : `${n2(count2)} VMs have failed`,
-    unsafe: (count2, name) => count2 === 1 ? `${name} has no recent backup` : `${n2(count2)} VMs have no recent backup`,
-    unsafeAdvice: (names, count2) => `A disk failure would lose data of ${names.join(", ")}${count2 > names.length ? ` and ${n2(count2 - names.length)} more` : ""}.`,
-    failedTests: (count2) => `The backup of ${vms(count2)} did not boot`,
-    failedTestsAdvice: "A restore might not work.",
-    full: (resource, pool, days) => `${pool ? `Pool ${pool}` : resource === "cpus" ? "CPU capacity" : resource === "disk" ? "Disk space" : "Memory"} ${days ? `will be fully allocated in about ${days === 1 ? "a day" : `${days} days`}` : "is fully allocated"}`,
-    fullAdvice: "New VMs then wait, or are rented.",
-    standby: (project) => `The standby of project ${project} needs attention`,
-    unproven: "Its recovery was never rehearsed.",
-    stuck: (kind, name) => `${kind} ${name} is stuck`,
-    provider: (name, state) => `Provider ${name} is ${state}`,
-    receiver: (name) => `Alerts do not reach the receiver ${name}`,
-    alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
-    alertAdvice: (rule, details) => details ? `Alert ${rule}, ${details}` : `Alert ${rule}`
-  }
-};
-
-// src/text/vms.ts
-var failovers = [
-  ["stay", "Wait for its host"],
-  ["rebuild", "Start elsewhere with new disks from the image"],
-  ["restart", "Start elsewhere with its disks, from a pool or a replica"]
-];
-var runPolicies = [
-  ["on_failure", "Start it again after a crash"],
-  ["always", "Always start it again"],
-  ["manual", "Leave it off"]
-];
-var vmTexts = {
-  vms: {
-    filter: "Filter VMs",
-    count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
-    truncated: (count2) => `The first ${n2(count2)}. Filter to look through all.`,
-    noneGranted: "There are no VMs that your credential may see.",
-    loading: "Loading…",
-    none: "Nothing matches the filter.",
-    all: "Show all",
-    selected: (count2) => `${n2(count2)} selected`,
-    clear: "Clear",
-    deleted: "Deleted VMs"
-  },
-  vm: {
-    summary: "Summary",
-    console: "Console",
-    screen: "Screen",
-    window: "Open in a new window",
-    disks: "Disks and snapshots",
-    network: "Network",
-    placement: "Placement",
-    history: "History",
-    on: "on",
-    yes: "yes",
-    failover: "Failover",
-    runPolicy: "Restart",
-    protected: "Deletion protection",
-    missing: (project) => `There is no such VM in the project ${project}.`,
-    startNeeded: "A change waits for the next start. It applies when the VM starts.",
-    restartNeeded: "A change waits for the next start. Reboot the VM to apply it.",
-    change: "Change",
-    changeTitle: (name) => `Change ${name}`,
-    nextStart: "Takes effect at the next start.",
-    grows: "It can only grow.",
-    changeRules: "Change size or placement rules",
-    what: "Configuration",
-    addresses: "Addresses",
-    dnsName: "DNS name",
-    rules: "Placement rules",
-    rented: "Rented machine",
-    misplaced: (reason) => `It is in a place that its rules no longer allow: ${reason}. It stays until you move it.`,
-    price: "Price",
-    until: "Will be deleted",
-    id: "ID",
-    recent: "Latest operations",
-    placementHint: "Whether each host could take this VM now, and why not. The best comes first. What this VM uses itself is not counted."
-  },
-  create: {
-    title: "Create VM",
-    first: "Create the first VM",
-    verb: "Create",
-    choose: "Choose…",
-    any: "Any",
-    more: "Disks, network, firmware and labels",
-    failing: "When something fails",
-    where: "Where it may run",
-    rent: "Rent a machine if the hosts are full",
-    plan: "Where it would run",
-    planHint: "Choose an image, and this shows which host would take the VM.",
-    planFields: "Correct the marked fields first.",
-    moreHosts: (count2) => `and ${n2(count2)} more hosts`,
-    openProject: (name) => `Open the project ${name} to change its limits`,
-    exists: (name) => `There is a VM called ${name} already.`,
-    goesTo: (host) => `It would run on ${host}.`,
-    fine: "It can be created.",
-    fixFields: "Correct the marked fields.",
-    import: "From Proxmox VE, VMware or VirtualBox",
-    importHint: "This command brings a VM with its disk and settings. It first shows what becomes of each setting.",
-    failovers,
-    runPolicies,
-    scorings: [["spread", "The emptiest host"], ["pack", "The fullest host that fits"]],
-    fields: {
-      vcpus: "CPUs",
-      memory: "Memory",
-      image: "Image",
-      rootDisk: "Root disk",
-      rootDiskHint: "as the image",
-      sshKeys: "SSH keys",
-      sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
-      network: "Networks",
-      networkHint: (names) => `${names.join(", ")}, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none. For a fixed address: NAME,address=IP.`,
-      publish: "Published ports",
-      publishHint: "Ports of every host that lead to the VM, such as 443, 53/udp, or 8443:443 for its port 443.",
-      disks: "More disks",
-      disksHint: "The size of each, with spaces between them.",
-      pool: "Storage pool",
-      noPool: "Disks on its host",
-      encrypt: "Encrypted disks",
-      labels: "Labels",
-      labelsHint: "KEY=VALUE, one a line.",
-      userData: "cloud-init user data",
-      userDataHint: "Instead of SSH keys.",
-      protected: "Protect it from deletion",
-      stopped: "Do not start it",
-      failover: "If its host is lost",
-      runPolicy: "If the guest ends by itself",
-      priority: "Failover priority",
-      priorityHint: "0 to 100. Higher ones start first.",
-      host: "Only on the host",
-      hostLabels: "Only on hosts labelled",
-      near: "Near VMs labelled",
-      apartFrom: "Apart from VMs labelled",
-      preferApartFrom: "If possible, apart from VMs labelled",
-      until: "Delete it after",
-      untilHint: "Such as 8h or 7d; 28d at most. Budgets count it only until then.",
-      countries: "Only in countries",
-      countriesHint: "Codes such as DE, or territories such as eu.",
-      attested: "Only under agreements",
-      attestedHint: "Such as hipaa or soc2.",
-      latency: "Round trips, at most",
-      latencyHint: "LOCATION=MILLISECONDS, one a line.",
-      domain: "Failure domain",
-      domainHint: "A host label such as rack. Empty: each host by itself.",
-      scoring: "Prefer",
-      price: "Price an hour, at most",
-      priceHint: "Empty: nothing is rented.",
-      provider: "Provider",
-      region: "Region"
-    }
-  },
-  devices: {
-    firmware: "Firmware",
-    firmwares: [["bios", "BIOS"], ["uefi", "UEFI"], ["uefi-secure", "UEFI with Secure Boot"]],
-    diskBus: "Disk bus",
-    buses: [["virtio", "virtio: the fastest"], ["sata", "SATA: needs no drivers"]],
-    tpm: "TPM 2.0",
-    os: "Operating system",
-    systems: [["linux", "Linux or other"], ["windows", "Windows"]],
-    version: "Hardware version",
-    versions: [["2", "2: faster"], ["1", "1"]],
-    model: "CPU model",
-    passed: "Devices",
-    passedHint: "Devices of the host, such as l40s=2. The project needs a quota for each kind.",
-    noCounts: "Write a kind and a number, such as l40s=2.",
-    cdrom: "CD",
-    noCd: "none",
-    emptyDisk: "none: install from the CD",
-    changeCd: "Change CD",
-    changeCdEffect: "The CD changes at once. A guest that has no drive yet gets one at its next start.",
-    rescue: "Boot from CD",
-    rescueEffect: "The guest boots from its CD until it is stopped again.",
-    hasNoCd: "it has no CD"
-  }
-};
-
-// src/text.ts
-var text = { ...common, ...actions, ...overview, ...vmTexts };
-
 // src/shell/notice.ts
 var SHOWN_MS = 12e3;
 var LOSSES_SHOWN = 3;
@@ -1385,11 +1469,13 @@ function setNotice(id, notice) {
   if (!stays(notice)) setTimeout(() => notices.get().get(id) === notice && removeNotice(id), SHOWN_MS);
 }
 var showNotice = (what) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });
-lossyOutcome.listen(() => {
-  const { losses = [], moreLosses = 0 } = lossyOutcome.get() ?? {};
-  const shown2 = losses.slice(0, LOSSES_SHOWN).map(({ message }) => `${message}.`);
+unseenEffects.listen(() => {
+  const { losses = [], moreLosses = 0, warnings = [] } = unseenEffects.get() ?? {};
+  if (!losses.length) return showNotice(`${warnings.slice(0, LOSSES_SHOWN).join(". ")}.`);
+  const id = newNoticeId();
+  const shown2 = losses.slice(0, LOSSES_SHOWN).map((message) => `${message}.`);
   const more = losses.length - shown2.length + moreLosses;
-  const [id, what] = [newNoticeId(), [...shown2, ...more ? [text.footer.moreLosses(more)] : []].join(" ")];
+  const what = [...shown2, ...more ? [text.footer.moreLosses(more)] : []].join(" ");
   setNotice(id, { what, state: "warning", buttons: [[text.footer.dismiss, () => removeNotice(id)]] });
 });
 
@@ -2083,7 +2169,7 @@ function place(popup, { x: x3, y: y3 }) {
   popup.style.left = `${Math.max(MARGIN_PX, Math.min(x3, innerWidth - popup.offsetWidth - MARGIN_PX))}px`;
   popup.style.top = `${Math.max(MARGIN_PX, Math.min(y3, innerHeight - popup.offsetHeight - MARGIN_PX))}px`;
 }
-function Dialog({ title, large, at, onClose, children }) {
+function Dialog({ title, large, alert, at, onClose, children }) {
   const dialog = _2(null);
   const heading = j2();
   const unmounted = _2(false);
@@ -2112,7 +2198,7 @@ function Dialog({ title, large, at, onClose, children }) {
     event.preventDefault();
     onClose?.();
   };
-  return a3("dialog", { ref: dialog, class: at ? "popup" : large ? "large" : "", "aria-labelledby": heading, onCancel: cancel, onClose: closed, onClick: outside, onContextMenu: outside, children: [
+  return a3("dialog", { ref: dialog, role: alert ? "alertdialog" : void 0, class: at ? "popup" : large ? "large" : "", "aria-labelledby": heading, onCancel: cancel, onClose: closed, onClick: outside, onContextMenu: outside, children: [
     a3("h2", { id: heading, children: title }),
     children
   ] });
@@ -2141,7 +2227,7 @@ function novacron(verb, names = [], options = {}) {
   for (const [option, value] of Object.entries(options)) {
     for (const one of Array.isArray(value) ? value : [value]) {
       if (one === void 0 || one === "" || one === false) continue;
-      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
+      parts.push(one === true ? `--${option}` : `--${option}${String(one).startsWith("-") ? "=" : " "}${one === null ? "''" : shellQuote(String(one))}`);
     }
   }
   return parts.join(" ");
@@ -2163,17 +2249,32 @@ function Command({ line, plain: plain2 }) {
 }
 
 // src/ui/field.tsx
+var displayValue = ({ options, kind, value = "" }) => kind === "check" ? value === "true" ? text.merge.on : text.merge.off : options?.find(([option]) => option === value)?.[1] ?? (value || text.merge.nothing);
 var SECRET = { type: "password" };
 var PLAIN = { type: "text" };
 var LONG = 28;
 var SUGGESTIONS_MAX = 100;
 var proposed = (all, typed) => all.length > SUGGESTIONS_MAX ? all.filter((value) => value.includes(typed)).slice(0, SUGGESTIONS_MAX) : all;
+var SMALL_MEMORY_MIB = 256;
+var SMALL_DISK_MIB = 1024;
+function reading(name, kind, typed) {
+  if (kind === "pairs" && /=.*,\s*[\w./-]+=/.test(typed)) return { note: text.form.comma, isDoubtful: true };
+  if (kind !== "size" && kind !== "sizes") return void 0;
+  const sizes = kind === "size" ? [typed.trim()] : typed.split(/[\s,]+/).filter(Boolean);
+  const bare = sizes.filter((size) => !/[kmgt]/i.test(size) && toMib(size) > 0);
+  if (!bare.length) return void 0;
+  const small = bare.find((size) => toMib(size) < (/memory/i.test(name) ? SMALL_MEMORY_MIB : SMALL_DISK_MIB));
+  const shown2 = text.form.size(sizes.map((size) => mib(toMib(size) || 0)));
+  return { note: small ? `${shown2}. ${text.form.small(String(parseFloat(small)))}` : shown2, isDoubtful: small !== void 0 };
+}
 function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }) {
   const id = j2();
-  const about2 = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
+  const read3 = reading(name, kind, current);
+  const about2 = [read3 && `${id}-reading`, hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
   const shared = { id, name, required, autofocus, "aria-describedby": about2, "aria-invalid": error ? true : void 0 };
   const onInput = (event) => onChange(event.currentTarget.value);
   const notes = a3($, { children: [
+    read3 && a3("p", { class: read3.isDoubtful ? "doubtful" : "hint", id: `${id}-reading`, children: read3.note }),
     hint && a3("p", { class: "hint", id: `${id}-hint`, children: hint }),
     error && a3("p", { class: "wrong", id: `${id}-error`, children: formatFieldError(error, kind) })
   ] });
@@ -2188,7 +2289,7 @@ function Field({ name, label, hint, kind = "text", options = [], suggestions, va
       label,
       !required && !placeholder && !value && kind !== "select" && a3("span", { class: "optional", children: text.form.optional })
     ] }),
-    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word]) => a3("option", { value: value2, children: word }, value2)) }) : kind === "area" || kind === "prose" || kind === "keys" || kind === "file" ? a3($, { children: [
+    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word]) => a3("option", { value: value2, children: word }, value2)) }) : kind === "area" || kind === "pairs" || kind === "prose" || kind === "keys" || kind === "file" ? a3($, { children: [
       a3("textarea", { ...shared, rows: kind === "prose" ? 6 : 3, spellcheck: kind === "prose", placeholder, value: current, onInput }),
       kind === "file" && a3("input", { type: "file", "aria-label": text.form.file(label), onChange: (event) => void event.currentTarget.files?.[0]?.text().then(onChange) })
     ] }) : a3(
@@ -2470,7 +2571,7 @@ function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
       title: t6.node(node.name ?? ""),
       advice: t6.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
       link: own.length ? list2(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list2("/settings/nodes"),
-      confirm: only && isUnfenced(only) ? only : void 0
+      confirm: only && countVmsOn(vms3, own) && isUnfenced(only) ? only : void 0
     };
   });
   if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t6.leaderless, advice: t6.leaderlessAdvice, link: list2("/settings/nodes") });
@@ -2484,14 +2585,17 @@ var countVmsOn = (vms3, hosts2) => {
 function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
   const unreachable2 = new Set(unreachableNodes(cluster2).map(({ name }) => name));
   const lost = hosts2.filter(({ status, node, driver }) => status === "lost" && !unreachable2.has(node) && driver);
-  return lost.map((host) => ({
-    id: `host ${host.id}`,
-    level: "critical",
-    title: t6.host(host.name ?? ""),
-    advice: isUnfenced(host) ? t6.hostAdvice(countVmsOn(vms3, [host])) : t6.hostEnded(countVmsOn(vms3, [host])),
-    link: [t6.open, urlPath`/hosts/${host.name}`],
-    confirm: isUnfenced(host) ? host : void 0
-  }));
+  return lost.map((host) => {
+    const guests = countVmsOn(vms3, [host]);
+    return {
+      id: `host ${host.id}`,
+      level: "critical",
+      title: t6.host(host.name ?? ""),
+      advice: !guests ? t6.hostEmpty : isUnfenced(host) ? t6.hostAdvice(guests) : t6.hostEnded(guests),
+      link: [t6.open, urlPath`/hosts/${host.name}`],
+      confirm: guests && isUnfenced(host) ? host : void 0
+    };
+  });
 }
 function vmProblems(vms3, stuck) {
   const old = Date.now() - PENDING_MS;
@@ -2654,10 +2758,21 @@ export {
   Cell,
   useSources,
   useCell,
+  n2 as n,
+  vms,
+  listed,
+  counted,
+  text,
   ApiError,
+  Declined,
+  questions,
+  getWithSecrets,
   get,
+  dryRun,
+  review,
   change,
   post,
+  postAndWait,
   stream,
   send,
   session,
@@ -2696,7 +2811,7 @@ export {
   older,
   useRows,
   alertId,
-  vms2 as vms,
+  vms2,
   hosts,
   operations,
   alerts,
@@ -2716,11 +2831,6 @@ export {
   setQuery,
   useQuery,
   followLinks,
-  n2 as n,
-  vms as vms2,
-  listed,
-  counted,
-  text,
   notices,
   newNoticeId,
   removeNotice,
@@ -2764,6 +2874,7 @@ export {
   inProject,
   allProjects,
   Command,
+  displayValue,
   Field,
   firstLine,
   HostName,

@@ -145,7 +145,7 @@ test("a move that loses disks asks for the VM's name", async () => {
 
 test("a commitment is added, changed and removed", async () => {
   await go("/cost/prices");
-  const good = { Region: "burst/north", "Machine family": "medium", CPUs: "8", Ends: `${new Date().getFullYear() + 2}-01-01` };
+  const good = { Provider: "burst", Region: "north", "Machine family": "medium", CPUs: "8", Ends: `${new Date().getFullYear() + 2}-01-01` };
   const dialog = await fill(button(page, "Add commitment"));
   for (const [label, value] of [["Machine family", "m7i"], ["CPUs", "0"], ["Ends", "2020-01-01"]]) {
     await type(dialog, { ...good, [label]: value });

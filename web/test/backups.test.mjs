@@ -117,7 +117,7 @@ test("a policy's default age follows its interval, and a new policy does not rep
   assert.deepEqual({ keep, maxAgeSeconds, labels }, { keep: { days: 30, weeks: 4, months: 6 }, maxAgeSeconds: (14 * 24 + 16) * 3600, labels: { backup: "nightly" } });
   await row(page, "Policies", "30 daily").waitFor();
   await button(await fill(button(page, "Create policy"), { Name: "nightly" }), "Save").click();
-  await page.getByText("Is taken by another policy").waitFor();
+  await page.getByText("Is taken; choose another name").waitFor();
 });
 
 test("a backup is restored as a new VM, over its VM, and as read-only volumes", async () => {
@@ -146,7 +146,8 @@ test("a backup is restored as a new VM, over its VM, and as read-only volumes", 
   await page.getByRole("link", { name: "Restores" }).click();
   await row(page, "Restores", "done").nth(2).waitFor();
   await page.goto(`${browser.address}/vms/shop/web/disks`);
-  await row(page, "Snapshots", "before-restore").waitFor();
+  // The dialog promises that too.
+  await row(page, "Snapshots", /before-restore.*until deleted/).waitFor();
   await row(page, "Volumes", "read-only").waitFor();
   await page.goto(`${browser.address}/vms/shop/db/disks`);
   await row(page, "Snapshots", "until the next backup").waitFor();

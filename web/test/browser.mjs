@@ -66,6 +66,12 @@ function trackRequests(page) {
   };
 }
 
+/** Runs in a page, and accepts the losses and warnings of each change. */
+function acceptReviews() {
+  const accept = () => document.querySelector("[role=alertdialog][open] .buttons button:last-child")?.click();
+  new MutationObserver(accept).observe(document, { subtree: true, attributeFilter: ["open"] });
+}
+
 /** Serves the pages for a cluster as `novacron dashboard` does, and opens a browser. */
 export async function open(cluster) {
   const { address, end: endServer } = await serve(cluster.file);
@@ -80,8 +86,8 @@ export async function open(cluster) {
     return `#code=${(await call(cluster, "POST", "/v1/session:code", {})).code}`;
   }
 
-  /** Opens a path or URL as a signed-in user, unless `signedIn` is false. `prepare` gets the context first. */
-  async function visit(path, { signedIn = true, prepare, ...options } = {}) {
+  /** Opens a path or URL as a signed-in user, unless `signedIn` is false. `prepare` gets the context first. Only with `reviews` must the test answer what dry runs find. */
+  async function visit(path, { signedIn = true, reviews = false, prepare, ...options } = {}) {
     const context = await browser.newContext({ ...CONTEXT, ...options });
     context.setDefaultTimeout(WAIT_MS);
     const page = await context.newPage();
@@ -97,6 +103,7 @@ export async function open(cluster) {
     // Violations of the Content Security Policy are logged to the console.
     page.on("console", (message) => /Content Security Policy/.test(message.text()) && errors.push(`${page.url()}: ${message.text()}`));
     page.settled = trackRequests(page);
+    if (!reviews) await context.addInitScript(acceptReviews);
     await prepare?.(context);
     await page.goto(new URL(`${path}${signedIn ? await code() : ""}`, address).href);
     await page.settled();

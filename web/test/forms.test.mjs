@@ -32,7 +32,7 @@ const FORMS = [
     sends: "Add provider",
     shows: "burst",
   },
-  { path: "/providers", opens: "Currency: USD", fields: { "A US dollar costs": "1" }, sends: "Save", shows: "Currency: USD" },
+  { path: "/providers", opens: "Currency: USD", fields: { "A US dollar costs": "1.0" }, sends: "Save", shows: "Currency: USD" },
   { path: "/projects/default", opens: "Change limits", fields: { "burst: a VM's machine": "0.5", "burst: all together": "2" }, says: "--rent burst=0.5/h,2/h", sends: "Save", shows: /burst up to/ },
   { path: "/providers/burst", opens: "Adjust prices", fields: { "Added to list prices, percent": "-10" }, sends: "Save", shows: "-10 %" },
   { path: "/providers/burst", opens: "Change budget", fields: { "Money a month": "1200" }, says: "provider update burst --budget 1200", sends: "Save", shows: "$1,200.00" },
@@ -66,8 +66,8 @@ const FORMS = [
   { path: "/hosts/host-0001", opens: "Open for VMs", shows: "Open host-0001: done" },
   { path: "/hosts/host-0001", opens: "Check driver", shows: "Probe" },
   { path: "/vms/default/seed-00002/disks", row: "before", opens: "Delete", fields: {}, sends: "Delete" },
-  { path: "/volumes", row: "data", opens: "Grow", fields: { Size: "30G" }, sends: "Grow", shows: "30 GiB" },
-  { path: "/volumes", row: "data", opens: "Delete", fields: { confirm: "data" }, sends: "Delete" },
+  { path: "/volumes", row: "data", opens: "Change", fields: { Size: "30G" }, sends: "Save", shows: "30 GiB" },
+  { path: "/volumes", row: "data", opens: "Delete", fields: { "at once": true, confirm: "data" }, says: "--now", sends: "Delete" },
   { path: "/images", row: "small", opens: "Delete", fields: { confirm: "small" }, says: IN_DEFAULT, sends: "Delete" },
   { path: "/policies", row: "careful", opens: "Change", fields: { "MiB/s": "100" }, sends: "Save", shows: /^100/ },
   { path: "/policies", row: "careful", opens: "Delete", fields: { confirm: "careful" }, sends: "Delete" },
@@ -84,7 +84,7 @@ const FORMS = [
   { path: "/access", row: "bob", opens: "Revoke", fields: { confirm: "bob" }, says: IN_DEFAULT, sends: "Revoke", shows: "revoked" },
   { path: "/providers/burst", opens: "Change", fields: { "CPUs, at most": "32" }, sends: "Save", shows: "0 of 32" },
   { path: "/providers/burst", row: "medium-2", opens: "Set price", fields: { "Price an hour": "0.5" }, sends: "Save", shows: "$0.50/h" },
-  { path: "/providers/burst", opens: "Map an image", fields: { Image: "seed", "Its name or ID there": "one" }, sends: "Save", shows: "seed = one (north)" },
+  { path: "/providers/burst", opens: "Map an image", fields: { Image: "seed", "Its name or ID there": "one" }, sends: "Save", shows: /^one$/ },
   { path: "/providers/burst", opens: "Delete", fields: { confirm: "burst" }, sends: "Delete", shows: /^No providers/ },
   { path: "/settings/secrets", opens: "Replace key", fields: {}, sends: "Replace key", shows: "I have stored it" },
   { path: "/projects/red", opens: "Delete", fields: { confirm: "red" }, sends: "Delete", shows: "New project" },
@@ -121,6 +121,7 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
       const dialog = page.getByRole("dialog");
       await fill(dialog, fields);
       await dialog.locator("code", { hasText: says }).waitFor();
+      await steps.run(dialog, "--help");
       const send = dialog.getByRole("button", { name: sends, exact: true });
       await send.click();
       // The form stays open until the request is accepted.
@@ -129,6 +130,12 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
     await (shows ? page.getByText(shows).first().waitFor() : place.waitFor({ state: "detached" }));
   });
 }
+
+test("without a file, the command makes an empty image too", async () => {
+  const page = await browser.visit("/images");
+  await steps.actByCommand(steps.button(page, "Add image"), { Name: "blank" });
+  assert.equal((await call(cluster, "GET", "/v1/images/blank")).files, undefined);
+});
 
 test("a disk is uploaded in pieces and becomes an image", async () => {
   const page = await browser.visit("/images");

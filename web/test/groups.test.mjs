@@ -57,7 +57,7 @@ test("the form refuses bad input at its field, and creates the same group as its
 test("a credential from the page posts a load, and Why names it", async () => {
   await go("/access");
   const dialog = await fill(page.locator("main [data-key=c]"), { Name: "queue", Project: "shop", "Only post": "web" });
-  const [response] = await Promise.all([page.waitForResponse((response) => response.request().method() === "POST"), dialog.locator(".buttons button").last().click()]);
+  const [response] = await Promise.all([page.waitForResponse((response) => response.request().postDataJSON()?.mutation?.requestId), dialog.locator(".buttons button").last().click()]);
   const queue = { ...cluster, bearer: (await response.json()).bearer };
   await shows("only load:web");
   await until(({ counts }) => call(queue, "POST", `${SHOP}/vm-groups/web:load`, { load: 140 }).then(() => counts.healthy === 3));

@@ -49,6 +49,9 @@ test("another node is made the leader, and the lost one is removed once its VM i
   await page.getByRole("heading", { name: "VMs", level: 1 }).waitFor();
   await table.getByRole("link", { name, exact: true }).waitFor({ state: "detached" });
 
+  await page.goto(browser.address);
+  await page.getByText("Its host is lost, without VMs.").waitFor();
+
   await page.goto(`${browser.address}/settings/nodes`);
   const row = (name) => page.getByRole("row", { name });
   await row("voter").getByRole("button", { name: "Make leader" }).click();

@@ -167,7 +167,6 @@ test("a firewall is changed beside another user's change, and deleted", async ()
   await actByCommand(button(rule(page, "postgres"), "Change"), { Protect: "", Ports: "all", "Let in all": false, "Let in addresses": "any" });
   await page.getByText("All VMs of the project accept everything from any source.").waitFor();
   await act(button(rule(page, "postgres"), "Delete"), { Type: "postgres" });
-  await page.getByText("VM db loses its last firewall").first().waitFor();
   await link(row(page, "Open to their network"), "db").waitFor();
 });
 
@@ -178,7 +177,7 @@ test("an external address comes from a pool, moves to another VM, and returns", 
   await act(button(row(page, "Address pools", "office"), "Change"), { "Offered to": "default=1" });
   await actByCommand(button(row(page, "Address pools", "default=1"), "Change"), { "Offered to": "shop=2" });
   await row(page, "Address pools", "shop=2").filter({ hasNotText: "default" }).waitFor();
-  await refused(await fill(button(page, "Create pool"), { Name: "office", First: "192.0.2.20", Last: "192.0.2.29" }), "Is taken by another pool");
+  await refused(await fill(button(page, "Create pool"), { Name: "office", First: "192.0.2.20", Last: "192.0.2.29" }), "Is taken");
   await button(page, "Cancel").click();
   await act(button(page, "Create address"), { Name: "www", Project: "shop", "Leads to": "web" });
   await row(page, "Address pools", "1 of 10").waitFor();

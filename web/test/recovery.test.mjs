@@ -44,6 +44,10 @@ test("the form and its command set the same standby", async () => {
   await actByCommand(button(source, "Change"), { RTO: "10m" });
   assert.deepEqual((await call(ber, "GET", STANDBY)).outbound.spec, { ...spec, rtoSeconds: 600 });
   await accessible(source);
+
+  await refused(await fill(button(source, "Create standby"), { Project: "default", "Standby site": "muc" }), "Has a standby already");
+  await button(source, "Cancel").click();
+  await act(button(source, "Let guests start"), { Type: "muc" });
 });
 
 test("the standby site promises what a rehearsal has shown", async () => {
@@ -85,4 +89,8 @@ test("a single VM migrates to the other cluster", async () => {
   await submit(dialog);
   await until(ber, "/v1/projects/default/vms/wiki", ({ phase }) => phase === "passive");
   await until(muc, "/v1/projects/default/vms/wiki", ({ phase }) => phase === "running");
+
+  await novacron(muc, "vm delete wiki --now");
+  await act(button(page, "Activate"), { Type: "wiki" });
+  await until(ber, "/v1/projects/default/vms/wiki", ({ phase }) => phase === "stopped");
 });

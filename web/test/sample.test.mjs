@@ -39,6 +39,7 @@ const PAGES = {
   "/providers": "cloud",
   "/projects": "shop",
   "/access": "grafana",
+  "/access/sign-on": "No identity providers.",
   "/audit": "admin",
   "/settings": "voters-max",
 };

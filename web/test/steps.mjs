@@ -52,11 +52,16 @@ export async function fill(opens, fields = {}) {
   return dialog;
 }
 
+/** Runs a command line through a shell, and returns its output. */
+export async function runLine(accessFile, line, cwd) {
+  const script = `novacron() { ${program} "$@"; }; ${line}`;
+  return (await promisify(execFile)("bash", ["-c", script], { cwd, env: { ...process.env, NOVACRON_ACCESS: accessFile }, timeout: WAIT_MS })).stdout;
+}
+
 /** Runs the command that a page or dialog shows, and returns its output. */
 export async function run(place, options) {
   const command = place.locator(".command code").first();
-  const script = `novacron() { ${program} "$@"; }; ${await command.innerText()} ${options}`;
-  return (await promisify(execFile)("bash", ["-c", script], { env: { ...process.env, NOVACRON_ACCESS: command.page().accessFile }, timeout: WAIT_MS })).stdout;
+  return runLine(command.page().accessFile, `${await command.textContent()} ${options}`);
 }
 
 /** Submits a dialog, after the CLI has parsed its command. */

@@ -1,12 +1,10 @@
 // Actions on alerts: acknowledge and silence.
 import { change, post } from "../api/call";
-import type { Alert, TestReceiversResponse } from "../api/schema";
+import type { Alert, Silence, TestReceiversResponse } from "../api/schema";
+import { edit } from "../edit/dialog";
 import { urlPath } from "../nav/route";
 import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
-import { ActionDialog } from "../ui/action-dialog";
-import { novacron } from "../ui/command";
-import { openDialog } from "../ui/dialog";
 import { errorMessage } from "../ui/errors";
 import { Task } from "./task";
 
@@ -32,26 +30,9 @@ export function testReceivers(): void {
 }
 
 /** Opens the dialog for a new silence, prefilled from the alert if one is given. */
-export function silence(alert: Partial<Alert> = {}): void {
-  openDialog(
-    <ActionDialog
-      title={t.silenceTitle(alert.name ?? "")}
-      verb={t.silence}
-      fields={[
-        { name: "name", label: text.columns.name, required: true, value: [alert.rule, alert.name].filter(Boolean).join("-").toLowerCase(), path: "silence" },
-        { name: "reason", label: t.reason, hint: t.reasonHint, required: true },
-        { name: "hours", label: t.hours, kind: "number", value: "4", required: true, path: "until" },
-        { name: "rule", label: t.rule, hint: t.ruleHint, value: alert.rule },
-        { name: "of", label: t.of, hint: t.ofHint, value: alert.name },
-        { name: "project", label: text.columns.project, value: alert.project },
-      ]}
-      command={({ name, rule, of, project, hours, reason }) => novacron("silence set", [name], { rule, of, project, hours, reason })}
-      run={({ name, rule, of, project, hours, reason }) => {
-        const until = new Date(Date.now() + Number(hours) * 3_600_000).toISOString();
-        return change("PUT", urlPath`/v1/silences/${name}`, { what: { rule, of, project, reason, until } });
-      }}
-    >
-      <p>{t.silenceEffect}</p>
-    </ActionDialog>,
-  );
+export function silence({ rule = "", name = "", project = "" }: Partial<Alert> = {}): void {
+  const initial = { name: [rule, name].filter(Boolean).join("-").toLowerCase(), until: "4h", rule, of: name, project };
+  edit({ kind: "silence", title: t.silenceTitle(name), verb: t.silence, initial, children: <p>{t.silenceEffect}</p> });
 }
+
+export const changeSilence = (object: Silence) => edit({ kind: "silence", object, title: t.changeSilence(object.name ?? "") });

@@ -1,7 +1,9 @@
 // Actions that make, test, protect and delete backups, or change whether a VM gets them.
-import { change, get } from "../api/call";
+import { change } from "../api/call";
 import type { Backup, BackupPolicy, BackupStatus, Outcome, Store, Vm } from "../api/schema";
+import { patch, sendChange } from "../edit/request";
 import { urlPath } from "../nav/route";
+import { toPairs } from "../pages/create/pairs";
 import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
@@ -42,25 +44,20 @@ export function backUp({ project, vm = "", policy }: BackupStatus, stores: Store
   );
 }
 
-const pairs = (labels: Record<string, string> = {}) => Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-const labelCommand = ({ project, vm }: BackupStatus, labels?: Record<string, string>) => novacron("vm update", [vm], { project: inProject(project), label: pairs(labels) });
+const labelCommand = ({ project, vm }: BackupStatus, labels?: Record<string, string>) => novacron("vm update", [vm], { project: inProject(project), label: toPairs(labels) });
 
-async function addLabels({ project, vm }: BackupStatus, labels?: Record<string, string>): Promise<void> {
-  const path = urlPath`/v1/projects/${project}/vms/${vm}`;
-  const { spec, etag } = await get<Vm>(path);
-  await change("PATCH", path, { spec: { ...spec, labels: { ...spec?.labels, ...labels } }, etag });
-}
+const addLabels = ({ project, vm }: BackupStatus, labels: Record<string, string> = {}) => sendChange(patch("vm", { project, name: vm }, { labels }));
 
 /** The policies that would back up a VM if it got their labels. None may replace a label that it has. */
 export function adoptable({ project, spec }: Vm, policies: BackupPolicy[] = []): BackupPolicy[] {
   const fits = (labels: Record<string, string> = {}) => Object.entries(labels).every(([key, value]) => (spec?.labels?.[key] ?? value) === value);
-  return policies.filter((policy) => policy.store && (policy.project || project) === project && pairs(policy.labels).length && fits(policy.labels));
+  return policies.filter((policy) => policy.store && (policy.project || project) === project && toPairs(policy.labels).length && fits(policy.labels));
 }
 
 /** Opens the dialog that gives a VM the labels of one of the policies. */
 export function adopt(status: BackupStatus, policies: BackupPolicy[]): void {
   const labelsOf = (chosen?: string) => policies.find(({ name }) => name === chosen)?.labels;
-  const options = policies.map(({ name = "", labels }): [string, string] => [name, `${name}: ${pairs(labels).join(", ")}`]);
+  const options = policies.map(({ name = "", labels }): [string, string] => [name, `${name}: ${toPairs(labels).join(", ")}`]);
   openDialog(
     <ActionDialog
       title={t.adoptTitle(status.vm ?? "")}

@@ -1,6 +1,7 @@
 // Changes the CD in a VM's first drive, and boots from it.
 import { change } from "../api/call";
 import type { ListImagesResponse, Outcome, Vm } from "../api/schema";
+import { patch, sendChange } from "../edit/request";
 import { isIso } from "../pages/create/hardware";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
@@ -10,7 +11,6 @@ import type { Values } from "../ui/draft";
 import { useFetch } from "../ui/fetch";
 import { follow } from "./task";
 import { vmPath } from "./vm";
-import { editSpec } from "./vm-edits";
 
 const t = text.devices;
 const EMPTY_DRIVE = "none";
@@ -19,16 +19,17 @@ export const hasCd = ({ spec }: Vm) => (spec.cdroms?.[0] ?? EMPTY_DRIVE) !== EMP
 
 function ChangeCd({ vm }: { vm: Vm }) {
   const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000").value?.images ?? [];
-  const names = new Set(images.filter((image) => isIso(image) && (!image.project || image.project === vm.project)).map(({ name }) => name));
+  const names = new Set(images.filter((image) => isIso(image) && !image.retired && (!image.project || image.project === vm.project)).map(({ name }) => name));
   const [first = EMPTY_DRIVE, ...others] = vm.spec.cdroms ?? [];
   const cdroms = ({ cdrom = first }: Values) => [cdrom, ...others];
   return (
     <ActionDialog
       title={text.vmActions.title(t.changeCd, `of ${vm.name}`)}
       verb={t.changeCd}
+      edits
       fields={[{ name: "cdrom", label: t.cdrom, kind: "select", options: [EMPTY_DRIVE, ...names].map((name) => [name, name]), value: first, path: "cdroms" }]}
       command={(values) => novacron("vm update", [vm.name], { project: inProject(vm.project), cdrom: cdroms(values) })}
-      run={(values) => editSpec(vm, () => ({ cdroms: cdroms(values) }))}
+      run={(values) => sendChange(patch("vm", vm, { cdroms: cdroms(values) }))}
     >
       <p>{t.changeCdEffect}</p>
     </ActionDialog>

@@ -1,41 +1,25 @@
 // Actions on volumes and snapshots.
-import { change, get } from "../api/call";
-import type { Outcome, Snapshot, Vm, Volume } from "../api/schema";
+import { change } from "../api/call";
+import type { DeletedVolume, Outcome, Snapshot, Vm, Volume } from "../api/schema";
+import { edit } from "../edit/dialog";
 import { urlPath } from "../nav/route";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { FieldSpec } from "../ui/field";
-import { saveWithMerge } from "../ui/merge";
-import { mib, toMib, sizeInput } from "../ui/units";
+import { mib } from "../ui/units";
 import { follow } from "./task";
 
 const t = text.volumes;
 const s = text.snapshots;
 const label = (kind: string, name = "") => `${text.kinds[kind] ?? kind} ${name}`;
-const path = ({ project, name }: Volume) => urlPath`/v1/projects/${project}/volumes/${name}`;
+const path = ({ project, id }: Volume) => urlPath`/v1/projects/${project}/volumes/${id}`;
 const snapshots = ({ project, name }: Pick<Vm, "project" | "name">) => urlPath`/v1/projects/${project}/vms/${name}/snapshots`;
 
-export function createVolume(projects: string[], pools: string[]): void {
-  openDialog(
-    <ActionDialog
-      title={t.add}
-      verb={t.add}
-      fields={[
-        { name: "name", label: text.columns.name, required: true },
-        { name: "project", label: text.columns.project, kind: "select", options: projects.map((name) => [name, name]), value: projects.includes("default") ? "default" : projects[0] },
-        { name: "pool", label: t.pool, kind: "select", options: [["", t.noPool], ...pools.map((name): [string, string] => [name, name])] },
-        { name: "size", label: t.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
-        { name: "encrypt", label: t.encrypt, kind: "check" },
-        { name: "deleteWithVm", label: t.deleteWithVm, kind: "check" },
-      ]}
-      command={(v) => novacron("volume create", [v.name], { project: inProject(v.project), size: v.size, pool: v.pool, encrypt: v.encrypt === "true", "delete-with-vm": v.deleteWithVm === "true" })}
-      run={(v) => change("POST", urlPath`/v1/projects/${v.project}/volumes`, { name: v.name, sizeMib: toMib(v.size ?? ""), pool: v.pool, encrypt: v.encrypt === "true" || undefined, deleteWithVm: v.deleteWithVm === "true" })}
-    >
-      <p>{t.what}</p>
-    </ActionDialog>,
-  );
+export function createVolume(pools: string[]): void {
+  const options: FieldSpec["options"] = [["", t.noPool], ...pools.map((name): [string, string] => [name, name])];
+  edit({ kind: "volume", title: t.add, verb: t.add, adjust: { pool: { options } }, initial: { sizeMib: "10G" }, children: <p>{t.what}</p> });
 }
 
 /** Opens the dialog to attach a volume to a VM. One list has a single entry, and the user chooses from the other. */
@@ -72,20 +56,20 @@ export function detach(volume: Volume): void {
   );
 }
 
-/** Opens the dialog to resize a volume. */
-export function grow(volume: Volume): void {
+export const changeVolume = (volume: Volume) => edit({ kind: "volume", object: volume, title: t.changeTitle(volume.name ?? ""), adjust: { sizeMib: { hint: `${text.editing.changes.GROWS} ${t.growHint}` } } });
+
+export function renameVolume(volume: Volume): void {
   const { name = "", project } = volume;
-  const fields = ({ sizeMib }: Volume): FieldSpec[] => [{ name: "size", label: t.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
-  const read = () => get<Volume>(path(volume));
   openDialog(
     <ActionDialog
-      title={t.growTitle(name)}
-      verb={t.grow}
-      fields={fields(volume)}
-      command={({ size }) => novacron("volume resize", [name, size], { project: inProject(project) })}
-      run={saveWithMerge({ shown: volume, read, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) })}
+      title={t.renameTitle(name)}
+      verb={text.verbs.rename}
+      edits
+      fields={[{ name: "newName", label: text.copies.newName, required: true, value: name }]}
+      command={({ newName }) => novacron("volume rename", [name, newName], { project: inProject(project) })}
+      run={({ newName }) => change("POST", `${path(volume)}:rename`, { newName })}
     >
-      <p>{t.growHint}</p>
+      <p>{t.renameEffect}</p>
     </ActionDialog>,
   );
 }
@@ -93,8 +77,51 @@ export function grow(volume: Volume): void {
 export function deleteVolume(volume: Volume): void {
   const { name = "", project, sizeMib } = volume;
   openDialog(
-    <ActionDialog title={t.deleteTitle(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("volume delete", [name], { project: inProject(project) })} run={() => change("DELETE", path(volume))}>
+    <ActionDialog
+      title={t.deleteTitle(name)}
+      verb={text.form.delete}
+      danger
+      confirm={name}
+      fields={[{ name: "now", label: t.now, hint: t.nowHint, kind: "check" }]}
+      command={({ now }) => novacron("volume delete", [name], { project: inProject(project), now: now === "true" })}
+      run={({ now }) => change("DELETE", `${path(volume)}${now ? "?now=true" : ""}`)}
+    >
       <p>{t.deleteEffect(mib(sizeMib))}</p>
+    </ActionDialog>,
+  );
+}
+
+// By id, because several deleted volumes can have the same name.
+const deletedPath = ({ project, id }: DeletedVolume) => urlPath`/v1/projects/${project}/deleted-volumes/${id}`;
+
+export function undeleteVolume(volume: DeletedVolume): void {
+  const { id, project, name: old = "" } = volume;
+  const renamed = (name?: string) => (name === old ? undefined : name);
+  openDialog(
+    <ActionDialog
+      title={text.deletedVms.undeleteTitle(old)}
+      verb={text.deletedVms.undelete}
+      fields={[{ name: "name", label: text.columns.name, required: true, value: old }]}
+      command={({ name }) => novacron("volume undelete", [id], { project: inProject(project), name: renamed(name) })}
+      run={({ name }) => change("POST", `${deletedPath(volume)}:undelete`, { name: renamed(name) })}
+    >
+      <p>{t.undeleteEffect}</p>
+    </ActionDialog>,
+  );
+}
+
+export function purgeVolume(volume: DeletedVolume): void {
+  const { id, project, name = "", sizeMib } = volume;
+  openDialog(
+    <ActionDialog
+      title={text.deletedVms.purgeTitle(name)}
+      verb={text.deletedVms.purge}
+      danger
+      confirm={name}
+      command={() => novacron("volume purge", [id], { project: inProject(project) })}
+      run={() => change("DELETE", deletedPath(volume))}
+    >
+      <p>{t.purgeEffect(mib(sizeMib))}</p>
     </ActionDialog>,
   );
 }

@@ -1,4 +1,6 @@
 // Applies a change to many objects from this tab, where the API has no call for all of them.
+import { type Request, dryRun, review } from "../api/call";
+import type { Outcome } from "../api/schema";
 import { text } from "../text/more";
 import { Dialog, closeDialog, openDialog } from "../ui/dialog";
 import { errorMessage } from "../ui/errors";
@@ -54,4 +56,21 @@ export function forEach<T extends { name: string }>(label: string, rows: T[], ac
     if (failed.length) task.fail(t.partly(rows.length - failed.length, failed.length), { buttons: [[text.problems.show, show], [t.again, again]] });
     else task.succeed();
   });
+}
+
+/** Makes the dry runs of many changes, and asks about them once. Returns what the user has accepted. Refusals are left for the real changes to report. */
+export async function reviewAll(requests: Request[]): Promise<Set<string>> {
+  const waiting = [...requests];
+  const outcomes: Outcome[] = [];
+  const work = async () => {
+    for (let request = waiting.shift(); request; request = waiting.shift()) {
+      const outcome = await dryRun(request).catch(() => undefined);
+      if (outcome) outcomes.push(outcome);
+    }
+  };
+  await Promise.all(Array.from({ length: PARALLEL }, work));
+
+  const accepted = new Set<string>();
+  await review(outcomes, accepted);
+  return accepted;
 }

@@ -1,55 +1,53 @@
 // Creates, changes and deletes firewalls.
-import { ApiError, change, get } from "../api/call";
-import type { Firewall, FirewallSpec, Project } from "../api/schema";
+import { ApiError, change } from "../api/call";
+import type { Firewall, FirewallSpec } from "../api/schema";
+import type { Codec } from "../edit/codec";
+import { edit } from "../edit/dialog";
+import type { Adjustment, Control } from "../edit/form";
 import { vms } from "../live/cluster";
 import { useRows } from "../live/rows";
 import { urlPath } from "../nav/route";
-import { fromLines, toLines, words } from "../pages/create/pairs";
-import { pairs, ruleText, selects } from "../pages/networks/data";
+import { PAIRS, fromLines, toLines, words } from "../pages/create/pairs";
+import { ruleText, selects } from "../pages/networks/data";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
-import type { FieldSpec } from "../ui/field";
-import { saveWithMerge } from "../ui/merge";
-import { nameField, projectField } from "./network";
 
 const t = text.firewalls;
 const path = ({ project, name }: Firewall) => urlPath`/v1/projects/${project}/firewalls/${name}`;
 
-const fields = ({ to, from, fromPrefixes, ports }: FirewallSpec = {}): FieldSpec[] => [
-  { name: "to", label: t.to, hint: t.toHint, kind: "area", value: toLines(to), path: "spec.to" },
-  { name: "ports", label: t.ports, hint: t.portsHint, value: ports?.join(" "), path: "spec.ports" },
-  { name: "from", label: t.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
-  { name: "fromAll", label: t.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
-  { name: "fromPrefixes", label: t.prefixes, hint: t.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" },
-];
+const SOURCE_VMS: Control<NonNullable<FirewallSpec["from"]>> = {
+  fields: (from) => [
+    { name: "from", label: t.from, kind: "pairs", format: PAIRS, value: toLines(from?.labels), path: "spec.from" },
+    { name: "fromAll", label: t.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
+  ],
+  read: ({ from, fromAll }) => (from?.trim() ? { labels: fromLines(from) } : fromAll ? {} : undefined),
+};
 
-const isWord = (typed: string | undefined, word: string) => typed?.trim().toLowerCase() === word;
+const listOf = (typed: string | undefined, everything: string) => (typed?.trim().toLowerCase() === everything ? undefined : words(typed));
+
+/** A list for which a word stands for everything. */
+const listCodec = (everything: string): Codec<string[]> => ({ show: (items) => items.join(" "), parse: (typed) => listOf(typed, everything) });
+
+const FIELDS: Record<string, Adjustment> = { from: { control: SOURCE_VMS }, ports: { codec: listCodec("all") }, fromPrefixes: { codec: listCodec("any") } };
+
 const hasSources = ({ from, fromPrefixes }: FirewallSpec) => Boolean(from || fromPrefixes?.length);
 
+/** The rule as it is typed. */
 const toSpec = (v: Values): FirewallSpec => ({
   to: fromLines(v.to),
-  from: v.fromAll || v.from?.trim() ? { labels: fromLines(v.from) } : undefined,
-  fromPrefixes: isWord(v.fromPrefixes, "any") ? [] : words(v.fromPrefixes),
-  ports: isWord(v.ports, "all") ? [] : words(v.ports),
+  from: SOURCE_VMS.read(v, undefined) as FirewallSpec["from"],
+  fromPrefixes: listOf(v.fromPrefixes, "any"),
+  ports: listOf(v.ports, "all"),
 });
 
 /** Throws if the form lets in both all VMs and only some, or if an emptied list would let in more than `old`. */
-function checkedSpec(v: Values, old: FirewallSpec = {}): FirewallSpec {
-  const spec = toSpec(v);
+function check(v: Values, old: FirewallSpec = {}): void {
   if (v.fromAll && v.from?.trim()) throw ApiError.invalid("spec.from", t.notBoth);
   if (old.ports?.length && !v.ports?.trim()) throw ApiError.invalid("spec.ports", t.emptiedPorts);
-  if (hasSources(old) && !hasSources(spec) && !v.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t.emptiedSources);
-  return spec;
-}
-
-/** An update keeps the value of an omitted option, so each one has a word for "all". */
-function options(v: Values) {
-  const { to, from, fromPrefixes = [], ports = [] } = toSpec(v);
-  const or = (values: string[], all: string) => (values.length ? values : [all]);
-  return { to: or(pairs(to), "project"), from: or([...(from ? or(pairs(from.labels), "project") : []), ...fromPrefixes], "any"), port: or(ports, "all") };
+  if (hasSources(old) && !hasSources(toSpec(v)) && !v.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t.emptiedSources);
 }
 
 /** The rule as it is typed, with the number of VMs that it selects. */
@@ -63,35 +61,19 @@ function Preview({ project, spec }: { project?: string; spec: FirewallSpec }) {
   );
 }
 
-export function createFirewall(projects: Project[]): void {
-  openDialog(
-    <ActionDialog
-      title={t.add}
-      verb={t.add}
-      large
-      fields={[nameField, projectField(projects), ...fields()]}
-      preview={(v) => <Preview project={v.project} spec={toSpec(v)} />}
-      command={(v) => novacron("firewall create", [v.name], { project: inProject(v.project), ...options(v) })}
-      run={(v) => change("POST", urlPath`/v1/projects/${v.project}/firewalls`, { name: v.name, spec: checkedSpec(v) })}
-    />,
-  );
-}
-
-export function changeFirewall(firewall: Firewall): void {
-  const { name, project, spec } = firewall;
-  openDialog(
-    <ActionDialog
-      title={t.changeTitle(name)}
-      verb={text.form.save}
-      large
-      fields={fields(spec)}
-      preview={(v) => <Preview project={project} spec={toSpec(v)} />}
-      command={(v) => novacron("firewall update", [name], { project: inProject(project), ...options(v) })}
-      run={saveWithMerge({ shown: firewall, read: () => get<Firewall>(path(firewall)), fields: ({ spec }) => fields(spec), send: ({ etag, spec }, v) => change("PATCH", path(firewall), { spec: checkedSpec(v, spec), etag }) })}
-    >
-      <p>{t.changeEffect}</p>
-    </ActionDialog>,
-  );
+/** Opens the dialog to change a firewall, or to create one. */
+export function setFirewall(firewall?: Firewall): void {
+  edit({
+    kind: "firewall",
+    object: firewall,
+    title: firewall ? t.changeTitle(firewall.name) : t.add,
+    verb: firewall ? text.form.save : t.add,
+    large: true,
+    adjust: FIELDS,
+    check: (values) => check(values, firewall?.spec),
+    preview: (values) => <Preview project={firewall?.project ?? values.project} spec={toSpec(values)} />,
+    children: firewall && <p>{t.changeEffect}</p>,
+  });
 }
 
 export function deleteFirewall(firewall: Firewall): void {

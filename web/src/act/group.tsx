@@ -1,88 +1,86 @@
 // Actions on a VM group and on its VMs' protection.
-import { useState } from "preact/hooks";
-import { change, get } from "../api/call";
-import type { Vm, VmGroup, VmGroupRollback, VmGroupSpec, VmSpec } from "../api/schema";
+import { change, getWithSecrets } from "../api/call";
+import type { Vm, VmGroup, VmGroupRollback, VmSpec } from "../api/schema";
+import { EditDialog, edit } from "../edit/dialog";
+import { fieldsOf, formOf } from "../edit/form";
+import type { Edit } from "../edit/request";
 import { navigate } from "../nav/route";
 import { useFormOptions } from "../pages/create/options";
 import { shown } from "../pages/events/entries";
 import { groupCommand, groupPath } from "../pages/groups/data";
-import { COUNT, DURATION, flat, ruleGroups, ruleOptions, templateGroups, templateOptions, toGroupSpec, toTemplate } from "../pages/groups/fields";
+import { COUNT, DURATION, rulesForm, templateForm } from "../pages/groups/fields";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import { type Values, filled } from "../ui/draft";
-import type { Group } from "../ui/groups";
-import { saveWithMerge } from "../ui/merge";
 import { toMs } from "../ui/time";
+import { reportFailure } from "./backup";
 import { vmPath } from "./vm";
 
 const t = text.groupActions;
 const { title, verbs } = text.vmActions;
 
-const update = (group: VmGroup, spec: VmGroupSpec, more = {}) => change("PATCH", groupPath(group), { spec, etag: group.etag, ...more });
+export const changeGroup = (group: VmGroup) => edit({ ...rulesForm(group), title: t.change(group.name) });
 
-/** Returns the `run` of a dialog that edits a part of the spec. */
-const saver = (group: VmGroup, groups: (spec: VmGroupSpec) => Group[], edit: (spec: VmGroupSpec, values: Values) => VmGroupSpec) =>
-  saveWithMerge<VmGroup>({ shown: group, read: () => get(groupPath(group)), fields: ({ spec }) => flat(groups(spec)), send: (now, values) => update(now, edit(now.spec, values)) });
-
-export function changeGroup(group: VmGroup): void {
-  const groups = ruleGroups(group.spec);
-  const command = (values: Values) => groupCommand("update", group, ruleOptions(values, filled(flat(groups), {})));
-  const save = saver(group, ruleGroups, ({ template }, values) => toGroupSpec(template, values));
-  openDialog(<ActionDialog title={t.change(group.name)} verb={text.form.save} fields={groups[0]?.fields} groups={groups.slice(1)} command={command} run={save} />);
-}
+const templateFields = (template: VmSpec) => fieldsOf(formOf(templateForm({ spec: { template } })));
 
 /** Lists the fields in which the values differ from a template. */
 function Differences({ template, values }: { template: VmSpec; values: Values }) {
-  const differing = flat(templateGroups(template)).filter(({ name, value = "" }) => value !== values[name]);
+  const differing = templateFields(template).filter(({ name, value = "" }) => value !== values[name]);
   return (
     <ul class="differences" aria-label={t.changes}>
       {differing.map((field) => (
-        <li key={field.name}>{field.name === "userData" ? text.history.edited(field.label) : `${field.label} ${text.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}`}</li>
+        <li key={field.name}>
+          {field.kind === "file" || field.kind === "secret" ? text.history.edited(field.label) : `${field.label} ${text.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}`}
+        </li>
       ))}
     </ul>
   );
 }
 
-function NewTemplate({ group }: { group: VmGroup }) {
-  const { template } = group.spec;
-  const [first, ...more] = templateGroups(template, useFormOptions(group.project));
-  // Created once, because it remembers concurrent changes between attempts.
-  const [save] = useState(() => saver(group, (spec) => templateGroups(spec.template), (spec, values) => ({ ...spec, template: toTemplate(spec.template, values) })));
-  return (
-    <ActionDialog
-      title={t.templateTitle(group.name)}
-      verb={t.replace}
-      fields={first?.fields}
-      groups={more}
-      preview={(values) => <Differences template={template} values={values} />}
-      command={(values) => groupCommand("update", group, templateOptions(template, values))}
-      run={async (values, typed) => {
-        if (!Object.keys(typed).length) throw new Error(t.unchanged);
-        await save(values, typed);
-      }}
-    >
-      <p>{t.rollout}</p>
-    </ActionDialog>
-  );
+function needsEdit(_: Values, edits: Edit[]): void {
+  if (!edits.length) throw new Error(t.unchanged);
 }
 
-export const newTemplate = (group: VmGroup) => openDialog(<NewTemplate group={group} />);
+const NewTemplate = ({ group }: { group: VmGroup }) => (
+  <EditDialog
+    {...templateForm(group, useFormOptions(group.project))}
+    title={t.templateTitle(group.name)}
+    verb={t.replace}
+    preview={(values) => <Differences template={group.spec.template} values={values} />}
+    check={needsEdit}
+  >
+    <p>
+      {t.rollout} {t.inPlace}
+    </p>
+  </EditDialog>
+);
+
+/** The form shows the template's user data. */
+export const newTemplate = (group: VmGroup) => reportFailure(getWithSecrets<VmGroup>(groupPath(group)).then((whole) => openDialog(<NewTemplate group={whole} />)));
 
 /** Rolls out a template that was rolled back, with its health check. */
-export function retryTemplate(group: VmGroup, { template, healthCheck }: VmGroupRollback): void {
+export function retryTemplate(group: VmGroup, shown: VmGroupRollback): void {
+  const run = async () => {
+    // The page's copy of the template lacks its secrets.
+    const { rollback } = await getWithSecrets<VmGroup>(groupPath(group));
+    const spec = { template: rollback?.template, healthCheck: rollback?.healthCheck };
+    await change("PATCH", groupPath(group), { spec, updateMask: "spec.template,spec.healthCheck", etag: group.etag });
+  };
   openDialog(
-    <ActionDialog title={t.retryTitle(group.name)} verb={t.replace} command={() => groupCommand("retry", group)} run={() => update(group, { ...group.spec, template, healthCheck })}>
+    <ActionDialog title={t.retryTitle(group.name)} verb={t.replace} command={() => groupCommand("retry", group)} run={run}>
       <p>{t.rollout}</p>
-      <Differences template={group.spec.template} values={filled(flat(templateGroups(template)), {})} />
+      <Differences template={group.spec.template} values={filled(templateFields(shown.template), {})} />
     </ActionDialog>,
   );
 }
 
 export function dismissRollback(group: VmGroup): void {
+  // The mask names no field of the spec, which therefore stays.
+  const run = () => change("PATCH", groupPath(group), { dismissRollback: true, updateMask: "dismissRollback", etag: group.etag });
   openDialog(
-    <ActionDialog title={t.dismissTitle(group.name)} verb={t.dismiss} command={() => groupCommand("dismiss", group)} run={() => update(group, group.spec, { dismissRollback: true })}>
+    <ActionDialog title={t.dismissTitle(group.name)} verb={t.dismiss} command={() => groupCommand("dismiss", group)} run={run}>
       <p>{t.dismissEffect(group.rollback?.keptVm)}</p>
     </ActionDialog>,
   );

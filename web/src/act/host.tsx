@@ -2,7 +2,7 @@
 import { change } from "../api/call";
 import type { Host, Outcome, PreviewDrainResponse } from "../api/schema";
 import { navigate, urlPath } from "../nav/route";
-import { fromLines, toLines } from "../pages/create/pairs";
+import { PAIRS, fromLines, toLines } from "../pages/create/pairs";
 import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
@@ -110,14 +110,16 @@ export function removeHost(host: Host): void {
 export function labelHost(host: Host): void {
   const before = host.labels ?? {};
   const parts = (typed?: string) => {
-    const set = fromLines(typed);
-    return { set, remove: Object.keys(before).filter((key) => !(key in set)) };
+    const now = fromLines(typed);
+    const set = Object.fromEntries(Object.entries(now).filter(([key, value]) => before[key] !== value));
+    return { set, remove: Object.keys(before).filter((key) => !Object.hasOwn(now, key)) };
   };
   openDialog(
     <ActionDialog
       title={t.labelTitle(host.name ?? "")}
       verb={text.form.save}
-      fields={[{ name: "labels", label: text.columns.labels, hint: t.labelHint, kind: "area", value: toLines(before), path: "set" }]}
+      edits
+      fields={[{ name: "labels", label: text.columns.labels, hint: t.labelHint, kind: "pairs", format: PAIRS, value: toLines(before), path: "set" }]}
       command={({ labels }) => {
         const { set, remove } = parts(labels);
         return novacron("host label", [host.name, ...Object.entries(set).map(([key, value]) => `${key}=${value}`), ...remove.map((key) => `${key}-`)]);

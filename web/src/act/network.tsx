@@ -1,9 +1,9 @@
 // Creates, changes, joins and deletes networks, and converts a project's `nat`.
-import { change, get } from "../api/call";
+import { change } from "../api/call";
 import type { ConvertedVm, NatConversion, Network, NetworkName, Project } from "../api/schema";
+import { edit } from "../edit/dialog";
 import { hosts } from "../live/cluster";
 import { navigate, urlPath } from "../nav/route";
-import { words } from "../pages/create/pairs";
 import { nameIn, networkPage, useNetworks } from "../pages/networks/data";
 import { keyOf } from "../pages/vms/matching";
 import { text } from "../text/more";
@@ -14,7 +14,6 @@ import type { Values } from "../ui/draft";
 import { errorMessage } from "../ui/errors";
 import { useFetch } from "../ui/fetch";
 import type { FieldSpec } from "../ui/field";
-import { saveWithMerge } from "../ui/merge";
 import { follow } from "./task";
 
 const t = text.networks;
@@ -24,69 +23,30 @@ const PREVIEW_MAX = 50;
 
 export const networkPath = ({ project, name }: NetworkName) => urlPath`/v1/projects/${project}/networks/${name}`;
 
-export const nameField: FieldSpec = { name: "name", label: text.columns.name, required: true };
-
 export function projectField(projects: Project[]): FieldSpec {
   const names = projects.map(({ name }) => name);
   return { name: "project", label: text.columns.project, kind: "select", options: names.map((name) => [name, name]), value: names.includes("default") ? "default" : names[0] };
 }
 
-const routedField = (routed: string[] = []): FieldSpec => ({ name: "routed", label: t.routed, hint: t.routedHint, value: routed.join(" ") });
+const showCreated = ({ project, name }: Values) => navigate(networkPage(project, name));
+const isOfVlan = (path: string) => path.startsWith("vlan.");
 
-async function create({ project, name }: Values, spec: object): Promise<void> {
-  await change("POST", urlPath`/v1/projects/${project}/networks`, { name, ...spec });
-  navigate(networkPage(project, name));
-}
+export const createNetwork = () => edit({ kind: "network", title: t.add, verb: t.add, only: (path) => !isOfVlan(path), done: showCreated });
 
-export function createNetwork(projects: Project[]): void {
-  const spec = (v: Values) => ({ private: v.private === "true", prefix: v.prefix?.trim(), ipv6: v.ipv6?.trim(), routed: words(v.routed) });
-  openDialog(
-    <ActionDialog
-      title={t.add}
-      verb={t.add}
-      fields={[nameField, projectField(projects), { name: "prefix", label: t.prefix, hint: t.prefixHint }, { name: "private", label: t.private, hint: t.privateHint, kind: "check" }]}
-      groups={[{ id: "more", title: t.more, fields: [{ name: "ipv6", label: t.ipv6Prefix, hint: t.ipv6Hint }, routedField()] }]}
-      command={(v) => novacron("network create", [v.name], { project: inProject(v.project), ...spec(v) })}
-      run={(v) => create(v, spec(v))}
-    />,
-  );
-}
-
-export function addVlan(projects: Project[]): void {
+export function addVlan(): void {
   const bridges = [...new Set(hosts.list().flatMap((host) => host.bridges ?? []))].sort();
-  openDialog(
-    <ActionDialog
-      title={t.addVlan}
-      verb={t.addVlan}
-      fields={[
-        nameField,
-        projectField(projects),
-        { name: "bridge", label: t.bridge, hint: t.bridgeHint, required: true, suggestions: bridges },
-        { name: "id", label: t.vlanId, kind: "number", required: true, path: "vlan" },
-      ]}
-      command={(v) => novacron("network create", [v.name], { project: inProject(v.project), vlan: v.id, on: v.bridge })}
-      run={(v) => create(v, { vlan: { bridge: v.bridge?.trim(), id: Number(v.id) } })}
-    >
-      <p>{t.meanings.vlan}</p>
-    </ActionDialog>,
-  );
+  edit({
+    kind: "network",
+    title: t.addVlan,
+    verb: t.addVlan,
+    only: (path) => path === "name" || path === "project" || isOfVlan(path),
+    adjust: { "vlan.bridge": { required: true, suggestions: bridges }, "vlan.id": { required: true, path: "vlan" } },
+    done: showCreated,
+    children: <p>{t.meanings.vlan}</p>,
+  });
 }
 
-export function changeNetwork(network: Network): void {
-  const { name, project, routed: before = [] } = network;
-  const without = (all: string[], others: string[]) => all.filter((prefix) => !others.includes(prefix));
-  const fields = ({ routed }: Network) => [routedField(routed)];
-  const path = networkPath(network);
-  openDialog(
-    <ActionDialog
-      title={t.changeTitle(name)}
-      verb={text.form.save}
-      fields={fields(network)}
-      command={({ routed }) => novacron("network update", [name], { project: inProject(project), routed: without(words(routed), before), "remove-routed": without(before, words(routed)) })}
-      run={saveWithMerge({ shown: network, read: () => get<Network>(path), fields, send: ({ etag }, { routed }) => change("PATCH", path, { routed: words(routed), etag }) })}
-    />,
-  );
-}
+export const changeNetwork = (network: Network) => edit({ kind: "network", object: network, title: t.changeTitle(network.name) });
 
 export function deleteNetwork(network: Network): void {
   const { name, project } = network;

@@ -27,6 +27,7 @@ export function setHostPrices(prices: HostPrice[]): void {
     <ActionDialog
       title={t.setTitle(hosts)}
       verb={text.form.save}
+      edits
       fields={hostFields((prices.length === 1 && prices[0]) || {})}
       command={({ purchase, years, bought, watts, monthly }) => novacron("price host", hosts, { purchase, years, bought, watts, monthly })}
       run={(v, typed) =>
@@ -58,6 +59,7 @@ export function setPowerPrice(microsPerKwh?: string): void {
   openDialog(
     <ActionDialog
       title={t.powerTitle}
+      edits
       verb={text.form.save}
       fields={[{ name: "price", label: t.kwh, ...moneyField(), hint: t.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }]}
       command={({ price }) => novacron("price power", [price || "none"])}

@@ -1,6 +1,7 @@
 // Actions on providers (cloud accounts).
-import { change, get } from "../api/call";
-import type { Currency, Offer, Provider } from "../api/schema";
+import { change, postAndWait } from "../api/call";
+import type { Currency, ListImagesResponse, MappedImage, Offer, Provider } from "../api/schema";
+import { edit } from "../edit/dialog";
 import { navigate, urlPath } from "../nav/route";
 import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
@@ -8,90 +9,21 @@ import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
-import type { FieldSpec } from "../ui/field";
-import { saveWithMerge } from "../ui/merge";
+import { errorMessage } from "../ui/errors";
+import { useFetch } from "../ui/fetch";
 import { setPriceCurrency } from "../ui/units";
+import { Task, keepTabOpen } from "./task";
 
 const t = text.providers;
 const path = (provider: Provider) => urlPath`/v1/providers/${provider.name}`;
 const micros = (dollars = "") => String(Math.round(Number(dollars) * 1e6));
-/** Encodes text as base64, which the API's JSON uses for bytes. */
-const bytes = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 const dollars = (micros = "0") => String(Number(micros) / 1e6);
 
-const limits = ({ vcpusMax, priceMaxMicrosPerHour }: Partial<Provider>): FieldSpec[] => [
-  { name: "vcpusMax", label: t.vcpusMax, kind: "number", required: true, value: vcpusMax === undefined ? "" : String(vcpusMax) },
-  { name: "priceMax", label: t.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" },
-];
+const FIELDS = { proxyPassword: { kind: "secret" as const } };
 
-const credentials: FieldSpec[] = [
-  { name: "credentials", label: t.credentials, kind: "file", hint: t.credentialsHint },
-  { name: "profile", label: t.profile, hint: t.profileHint },
-];
+export const addProvider = () => edit({ kind: "provider", title: t.add, verb: t.add, adjust: FIELDS, children: <p>{t.addEffect}</p> });
 
-const command = (verb: string, name: string, v: Values, more = {}) =>
-  novacron(`provider ${verb}`, [name], { ...more, credentials: v.credentials && "FILE", profile: v.profile, "vcpus-max": v.vcpusMax, "price-max": v.priceMax && `${v.priceMax}/h` });
-
-export function addProvider(): void {
-  openDialog(
-    <ActionDialog
-      title={t.add}
-      verb={t.add}
-      fields={[
-        { name: "name", label: text.columns.name, required: true },
-        { name: "kind", label: t.kind, kind: "select", options: t.kinds, value: "aws" },
-        ...credentials,
-        { name: "regions", label: t.regions, hint: t.regionsHint },
-        { name: "endpoint", label: t.endpoint, hint: t.endpointHint },
-        ...limits({}),
-      ]}
-      command={(v) => command("create", v.name || "NAME", v, { kind: v.kind, region: v.regions?.split(/[\s,]+/).filter(Boolean), endpoint: v.endpoint })}
-      run={(v) =>
-        change("POST", "/v1/providers", {
-          name: v.name,
-          kind: v.kind,
-          credentials: bytes(v.credentials),
-          profile: v.profile,
-          regions: v.regions?.split(/[\s,]+/).filter(Boolean),
-          endpoint: v.endpoint,
-          vcpusMax: Number(v.vcpusMax),
-          priceMaxMicrosPerHour: micros(v.priceMax),
-        })
-      }
-    >
-      <p>{t.addEffect}</p>
-    </ActionDialog>,
-  );
-}
-
-export function changeProvider(provider: Provider): void {
-  const name = provider.name ?? "";
-  const fields = (row: Provider) => [...limits(row), ...credentials];
-  const read = () => get<Provider>(path(provider));
-  openDialog(
-    <ActionDialog
-      title={t.changeTitle(name)}
-      verb={text.form.save}
-      fields={fields(provider)}
-      command={(v) => command("update", name, v)}
-      run={saveWithMerge({
-        shown: provider,
-        read,
-        fields,
-        send: ({ etag }, v) =>
-          change("PATCH", path(provider), {
-            etag,
-            vcpusMax: Number(v.vcpusMax),
-            priceMaxMicrosPerHour: micros(v.priceMax),
-            credentials: bytes(v.credentials),
-            profile: v.profile,
-          }),
-      })}
-    >
-      <p>{t.changeEffect}</p>
-    </ActionDialog>,
-  );
-}
+export const changeProvider = (provider: Provider) => edit({ kind: "provider", object: provider, title: t.changeTitle(provider.name ?? ""), adjust: { ...FIELDS, regions: { hint: t.changeRegionsHint } }, children: <p>{t.changeEffect}</p> });
 
 /** Opens the dialog to correct all of a provider's list prices by a percentage. */
 export function adjustPrices(provider: Provider): void {
@@ -99,6 +31,7 @@ export function adjustPrices(provider: Provider): void {
     <ActionDialog
       title={t.adjustTitle(provider.name ?? "")}
       verb={text.form.save}
+      edits
       fields={[{ name: "percent", label: t.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t.percentHint }]}
       command={({ percent }) => novacron("price adjust", [provider.name], { percent })}
       run={({ percent }) => change("POST", `${path(provider)}:adjustPrices`, { percent: Number(percent) })}
@@ -111,6 +44,7 @@ export function setCurrency({ code, dollarMicros }: Currency): void {
   openDialog(
     <ActionDialog
       title={t.currency}
+      edits
       verb={text.form.save}
       fields={[
         { name: "code", label: t.code, required: true, value: code, hint: t.codeHint },
@@ -133,6 +67,7 @@ export function setPrice(provider: string, { region = "", machine = "", priceMic
     <ActionDialog
       title={t.priceTitle(machine)}
       verb={text.form.save}
+      edits
       fields={[{ name: "price", label: t.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t.priceHint, path: "priceMicrosPerHour" }]}
       command={({ price }) => novacron("price set", [`${provider}/${region}/${machine}`, price ? `${price}/h` : "none"])}
       run={({ price }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros(price) })}
@@ -140,22 +75,65 @@ export function setPrice(provider: string, { region = "", machine = "", priceMic
   );
 }
 
-/** Opens the dialog to set an image's id in one of the provider's regions. */
-export function mapImage(provider: Provider): void {
+const choices = (names: string[]) => [...new Set(names)].map((name): [string, string] => [name, name]);
+const regionsOf = ({ zones = [] }: Provider) => choices(zones.map(({ region = "" }) => region));
+
+/** Opens the dialog to set an image's id in one of the provider's regions, or to change one that is set. */
+export function mapImage(provider: Provider, mapped?: MappedImage): void {
+  const name = provider.name ?? "";
+  edit({
+    kind: "mapped-image",
+    object: mapped && { ...mapped, provider: name },
+    title: mapped ? t.remapTitle(mapped.image ?? "", mapped.region ?? "") : t.mapTitle(name),
+    adjust: { provider: { options: [[name, name]] }, region: { options: regionsOf(provider) } },
+  });
+}
+
+export function unmapImage(provider: Provider, { image = "", region = "" }: MappedImage): void {
   openDialog(
     <ActionDialog
-      title={t.mapTitle(provider.name ?? "")}
-      verb={text.form.save}
-      fields={[
-        { name: "image", label: text.columns.image, required: true },
-        { name: "region", label: t.region, required: true, value: provider.zones?.[0]?.region },
-        { name: "called", label: t.called, hint: t.calledHint },
-      ]}
-      command={({ image, region, called }) => novacron("provider map-image", [provider.name, image], { region, id: called || "none" })}
-      run={({ image, region, called }) => change("POST", `${path(provider)}:mapImage`, { image, region, called })}
-    />,
+      title={t.unmapTitle(image, region)}
+      verb={text.prices.remove}
+      danger
+      command={() => novacron("provider map-image", [provider.name, image], { region, id: "none" })}
+      run={() => change("POST", `${path(provider)}:mapImage`, { image, region })}
+    >
+      <p>{t.unmapEffect}</p>
+    </ActionDialog>,
   );
 }
+
+function UploadImage({ provider }: { provider: Provider }) {
+  const name = provider.name ?? "";
+  const words = text.imageUpload;
+  const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000").value?.images?.filter(({ files }) => files) ?? [];
+  const regions = regionsOf(provider);
+
+  // By id, because a project's image and a shared one may have the same name.
+  const options = images.map(({ id = "", name, project }): [string, string] => [id, project ? `${project}/${name}` : name]);
+  const run = async ({ image, region }: Values) => {
+    const task = new Task(words.task(options.find(([id]) => id === image)?.[1] ?? "", name));
+    task.progress();
+    void keepTabOpen(() => postAndWait(`${path(provider)}:uploadImage`, { image, region }).then(() => task.succeed(), (error) => task.fail(errorMessage(error))));
+  };
+
+  return (
+    <ActionDialog
+      title={words.title(name)}
+      verb={text.images.upload}
+      fields={[
+        { name: "image", label: text.columns.image, kind: "select", required: true, options, value: options[0]?.[0] },
+        { name: "region", label: t.region, kind: "select", required: true, options: regions, value: regions[0]?.[0] },
+      ]}
+      command={({ image, region }) => novacron("provider upload-image", [name, image], { region })}
+      run={run}
+    >
+      <p>{words.effect}</p>
+    </ActionDialog>
+  );
+}
+
+export const uploadImage = (provider: Provider) => openDialog(<UploadImage provider={provider} />);
 
 /** Opens the dialog to confirm, after a restore or recovery, that no other cluster uses the account. */
 export function confirmProvider(provider: Provider): void {

@@ -1,82 +1,69 @@
 // Actions on stores for backups.
 import { ApiError, change } from "../api/call";
 import type { Store } from "../api/schema";
+import { FILE } from "../edit/codec";
+import { edit } from "../edit/dialog";
+import type { Adjustment } from "../edit/form";
 import { urlPath } from "../nav/route";
-import { fromLines } from "../pages/create/pairs";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
-import type { FieldSpec } from "../ui/field";
-import type { Group } from "../ui/groups";
 import { begin, reportFailure } from "./backup";
 
 const t = text.stores;
 const path = (name?: string) => urlPath`/v1/stores/${name}`;
 
-const FIELDS: FieldSpec[] = [
-  { name: "name", label: text.columns.name, required: true },
-  { name: "url", label: t.url, hint: t.urlHint, required: true },
-  { name: "password", label: t.password, hint: t.passwordHint, kind: "secret", required: true },
-  { name: "again", label: t.again, kind: "secret", required: true },
-];
+const FIELDS: Record<string, Adjustment> = {
+  "secret.accessKeyId": { kind: "text" },
+  "secret.region": { kind: "text" },
+  "secret.caPem": { codec: FILE },
+  "secret.sshKey": { codec: FILE },
+  "secret.sshHostKeys": { codec: FILE },
+};
 
-const GROUPS: Group[] = [
-  {
-    id: "s3",
-    title: t.s3,
-    fields: [
-      { name: "accessKeyId", label: t.accessKeyId },
-      { name: "secretAccessKey", label: t.secretAccessKey, kind: "secret" },
-      { name: "region", label: t.region, placeholder: "us-east-1" },
-      { name: "caPem", label: t.caPem, kind: "file" },
-    ],
-  },
-  {
-    id: "sftp",
-    title: t.sftp,
-    fields: [
-      { name: "sshKey", label: t.sshKey, kind: "file" },
-      { name: "sshHostKeys", label: t.sshHostKeys, hint: t.sshHostKeysHint, kind: "file" },
-    ],
-  },
-  {
-    id: "more",
-    title: t.more,
-    fields: [
-      { name: "existing", label: t.existing, kind: "check" },
-      { name: "appendOnly", label: t.appendOnly, hint: t.appendOnlyHint, kind: "check" },
-      { name: "clusterBackups", label: t.clusterBackups, kind: "check", value: "true" },
-      { name: "labels", label: text.columns.labels, hint: t.labelsHint, kind: "area" },
-    ],
-  },
-];
-
-/** The command names a file for each secret, and asks for the password. */
-const createCommand = (v: Values) =>
-  novacron("store create", [v.name, v.url || "URL"], {
-    "s3-keys": v.accessKeyId && "FILE",
-    region: v.region,
-    "ca-file": v.caPem && "FILE",
-    "ssh-key": v.sshKey && "FILE",
-    "ssh-host-keys": v.sshHostKeys && "FILE",
-    existing: v.existing === "true",
-    "append-only": v.appendOnly === "true",
-    "no-cluster-backups": !v.clusterBackups,
-    label: (v.labels ?? "").split("\n"),
-  });
-
-async function create({ name, url, again, existing, appendOnly, clusterBackups, labels, ...secret }: Values): Promise<void> {
-  if (again !== secret.password) throw ApiError.invalid("again", t.differs);
-  const flags = { existing: existing === "true", appendOnly: appendOnly === "true", noClusterBackups: !clusterBackups };
-  await change("POST", "/v1/stores", { name, url: url?.trim(), secret, labels: fromLines(labels), ...flags });
+function checkRepetition(values: Values): void {
+  if (values.again !== values["secret.password"]) throw ApiError.invalid("again", t.differs);
 }
 
 export function addStore(): void {
+  edit({
+    kind: "store",
+    title: t.add,
+    verb: t.add,
+    adjust: { ...FIELDS, "secret.password": { required: true }, again: { kind: "secret", required: true }, noClusterBackups: { kind: "check" } },
+    check: checkRepetition,
+    more: ({ noClusterBackups }) => ({ noClusterBackups: Boolean(noClusterBackups) }),
+    children: <p>{t.addEffect}</p>,
+  });
+}
+
+export const changeStore = (store: Store) => edit({ kind: "store", object: store, title: t.changeTitle(store.name ?? ""), adjust: FIELDS, children: <p>{t.changeEffect}</p> });
+
+/** Opens the dialog that gives up the backups that are missing from a store. */
+export function acceptLoss({ name = "" }: Store): void {
+  const words = text.storeBackups;
   openDialog(
-    <ActionDialog title={t.add} verb={t.add} fields={FIELDS} groups={GROUPS} command={createCommand} run={create}>
-      <p>{t.addEffect}</p>
+    <ActionDialog title={words.acceptTitle(name)} verb={words.accept} danger confirm={name} command={() => novacron("store accept-loss", [name])} run={() => change("POST", `${path(name)}:accept-loss`)}>
+      <p>{words.acceptEffect}</p>
+    </ActionDialog>,
+  );
+}
+
+/** Opens the dialog that gives a store's foreign backups to the project whose name they have. */
+export function assignBackups({ name = "" }: Store, project: string): void {
+  const words = text.storeBackups;
+  openDialog(
+    <ActionDialog
+      title={words.assignTitle(project)}
+      verb={words.assign(project)}
+      danger
+      confirm={project}
+      command={() => novacron("store assign", [name, project])}
+      run={() => change("POST", `${path(name)}:assign`, { toProject: project })}
+    >
+      <p>{words.assignEffect(project)}</p>
     </ActionDialog>,
   );
 }

@@ -1,6 +1,6 @@
 // Renames, clones and rebuilds a VM, and creates a deleted one again.
-import { ApiError, change, post } from "../api/call";
-import type { ListImagesResponse, Outcome, PlanVmsResponse, Vm, VmSpec } from "../api/schema";
+import { ApiError, change, getWithSecrets, post } from "../api/call";
+import type { ListEventsResponse, ListImagesResponse, Outcome, PlanVmsResponse, Vm, VmSpec } from "../api/schema";
 import { vmNamed } from "../live/cluster";
 import { navigate, urlPath } from "../nav/route";
 import { isIso } from "../pages/create/hardware";
@@ -11,6 +11,7 @@ import { openDialog } from "../ui/dialog";
 import { errorMessage } from "../ui/errors";
 import { useFetch } from "../ui/fetch";
 import type { FieldSpec } from "../ui/field";
+import { reportFailure } from "./backup";
 import { Task, completion, follow, keepTabOpen } from "./task";
 import { vmPath } from "./vm";
 
@@ -21,7 +22,7 @@ const title = text.vmActions.title;
 const METRICS_ADDRESS = "metrics-address";
 
 const create = (project: string, body: object) => change<Outcome>("POST", urlPath`/v1/projects/${project}/vms`, body);
-const plan = async (wanted: object) => (await post<PlanVmsResponse>("/v1/vms:plan", { vms: [wanted] })).vms?.[0];
+const plan = async (wanted: object) => (await post<PlanVmsResponse>("/v1/vms:plan", { vms: [wanted], omitSecrets: true })).vms?.[0];
 const stopped: FieldSpec = { name: "stopped", label: text.create.fields.stopped, kind: "check" };
 
 /** The name with the next free number: `web-3` after `web-2`, `web-2` after `web`. */
@@ -39,6 +40,7 @@ export function rename(vm: Vm): void {
     <ActionDialog
       title={`${v.rename} ${vm.name}`}
       verb={v.rename}
+      edits
       fields={[{ name: "newName", label: t.newName, required: true, value: vm.name }]}
       command={({ newName }) => novacron("vm rename", [vm.name, newName], { project: inProject(vm.project) })}
       run={run}
@@ -82,7 +84,10 @@ async function finishClone(vm: Vm, name: string, snapshot: string, taken: Outcom
   else task.succeed(undefined, { address: urlPath`/vms/${vm.project}/${name}` });
 }
 
-export function clone(vm: Vm): void {
+/** The clone gets the VM's secrets, which the pages do not have. */
+export const clone = (vm: Vm) => (vm.hidden ? reportFailure(getWithSecrets<Vm>(vmPath(vm)).then(openClone)) : openClone(vm));
+
+function openClone(vm: Vm): void {
   const run = async ({ name = "", stopped = "" }) => {
     // Find a wrong name or an exceeded quota before the snapshot is taken.
     await checkPlan(vm.project, name, cloneSpec(vm.spec));
@@ -112,7 +117,7 @@ async function checkPlan(project: string, name: string, spec: VmSpec): Promise<v
 
 function Rebuild({ vm }: { vm: Vm }) {
   const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000").value?.images ?? [];
-  const names = new Set(images.filter((image) => !isIso(image) && (!image.project || image.project === vm.project)).map(({ name }) => name));
+  const names = new Set(images.filter((image) => !isIso(image) && !image.retired && (!image.project || image.project === vm.project)).map(({ name }) => name));
   return (
     <ActionDialog
       title={title(v.rebuild, vm.name)}
@@ -130,10 +135,21 @@ function Rebuild({ vm }: { vm: Vm }) {
 
 export const rebuild = (vm: Vm) => openDialog(<Rebuild vm={vm} />);
 
+/** Reads the last spec of a deleted VM with its secrets. */
+async function wholeSpec({ id, spec, hidden }: Vm): Promise<VmSpec> {
+  if (!hidden) return spec;
+
+  const { events = [] } = await getWithSecrets<ListEventsResponse>(urlPath`/v1/events?object=${id}&before=true`);
+  const whole = events.flatMap(({ changes = [] }) => changes).findLast(({ object, deleted, vmBefore }) => object === id && deleted && vmBefore)?.vmBefore;
+  if (!whole || whole.hidden) throw new Error(t.forgotten);
+  return whole.spec;
+}
+
 /** Opens the dialog to create a VM with the last spec of a deleted one. */
 export function createAgain(last: Vm): void {
   const run = async ({ name = "", stopped = "" }) => {
-    follow(`${text.create.verb} ${name}`, await create(last.project, { name, spec: { ...last.spec, until: undefined }, stopped: stopped === "true" }));
+    const spec = { ...(await wholeSpec(last)), until: undefined };
+    follow(`${text.create.verb} ${name}`, await create(last.project, { name, spec, stopped: stopped === "true" }));
     navigate(urlPath`/vms/${last.project}/${name}`);
   };
   const name = vmNamed(last.project, last.name) ? nextName(last) : last.name;

@@ -1,7 +1,8 @@
 // Changes of one property for one VM or many, and snapshots of many.
-import { ApiError, change, get } from "../api/call";
-import type { Outcome, Vm, VmSpec } from "../api/schema";
-import { fromLines, words } from "../pages/create/pairs";
+import type { Request } from "../api/call";
+import type { Outcome, Vm } from "../api/schema";
+import { patch, sendChange } from "../edit/request";
+import { PAIRS, fromLines, toPairs, words } from "../pages/create/pairs";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { COMMANDS_MAX, inProject, novacron } from "../ui/command";
@@ -9,41 +10,36 @@ import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
 import type { FieldSpec } from "../ui/field";
 import { snapshotFields } from "./disk";
-import { forEach } from "./each";
+import { forEach, reviewAll } from "./each";
 import { Task, completion } from "./task";
 import { Names, confirmationFor, vmPath } from "./vm";
 
 const t = text.edits;
-const ATTEMPTS_MAX = 3;
-
-/** Edits a VM's spec. After a concurrent change it applies the edit to the new spec. */
-export async function editSpec(shown: Vm, edit: (spec: VmSpec) => Partial<VmSpec>): Promise<void> {
-  for (let vm = shown, attempt = 1; ; vm = await get<Vm>(vmPath(vm)), attempt++) {
-    try {
-      return void (await change("PATCH", vmPath(vm), { spec: { ...vm.spec, ...edit(vm.spec) }, etag: vm.etag }));
-    } catch (error) {
-      if (attempt === ATTEMPTS_MAX || !(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
-    }
-  }
-}
 
 interface Edit {
   title: string;
   verb?: string;
   fields: FieldSpec[];
   command: (vm: Vm, values: Values) => string;
-  apply: (vm: Vm, values: Values) => Promise<void>;
+  request: (vm: Vm, values: Values) => Request;
+  /** Whether there is nothing to do without an edit. */
+  edits?: boolean;
 }
 
-function openEdit(vms: Vm[], { title, verb = text.form.save, fields, command, apply }: Edit): void {
+function openEdit(vms: Vm[], { title, verb = text.form.save, fields, command, request, edits }: Edit): void {
   const run = async (values: Values) => {
-    if (vms.length > 1 || !vms[0]) return forEach(title, vms, (vm) => apply(vm, values));
-    // A single VM's error belongs in the dialog.
-    await apply(vms[0], values);
-    new Task(title).succeed();
+    const apply = async (vm: Vm, accepted?: Set<string>) => completion(await sendChange<Outcome>(request(vm, values), accepted));
+    if (vms.length === 1 && vms[0]) {
+      // A single VM's error belongs in the dialog.
+      await apply(vms[0]);
+      return new Task(title).succeed();
+    }
+
+    const accepted = await reviewAll(vms.map((vm) => request(vm, values)));
+    forEach(title, vms, (vm) => apply(vm, accepted));
   };
   openDialog(
-    <ActionDialog title={title} verb={verb} fields={fields} confirm={confirmationFor(vms)} command={vms.length > COMMANDS_MAX ? undefined : (values) => vms.map((vm) => command(vm, values)).join("\n")} run={run}>
+    <ActionDialog title={title} verb={verb} edits={edits} fields={fields} confirm={confirmationFor(vms)} command={vms.length > COMMANDS_MAX ? undefined : (values) => vms.map((vm) => command(vm, values)).join("\n")} run={run}>
       {vms.length > 1 && <Names rows={vms} />}
     </ActionDialog>,
   );
@@ -55,12 +51,12 @@ export const editLabels = (vms: Vm[]) =>
   openEdit(vms, {
     title: t.labels(text.verbs.vms(vms)),
     fields: [
-      { name: "set", label: t.set, kind: "area", hint: text.create.fields.labelsHint, path: "labels" },
+      { name: "set", label: t.set, kind: "pairs", format: PAIRS, hint: text.create.fields.labelsHint, path: "labels" },
       { name: "remove", label: t.remove, hint: t.removeHint([...new Set(vms.flatMap(({ spec }) => Object.keys(spec.labels ?? {})))]) },
     ],
-    command: (vm, { set, remove }) => update(vm, { label: [...words(remove).map((key) => `${key}-`), ...Object.entries(fromLines(set)).map((pair) => pair.join("="))] }),
-    apply: (vm, { set, remove }) =>
-      editSpec(vm, ({ labels = {} }) => ({ labels: { ...Object.fromEntries(Object.entries(labels).filter(([key]) => !words(remove).includes(key))), ...fromLines(set) } })),
+    command: (vm, { set, remove }) => update(vm, { label: [...words(remove).map((key) => `${key}-`), ...toPairs(fromLines(set))] }),
+    request: (vm, { set, remove }) => patch("vm", vm, { labels: { ...Object.fromEntries(words(remove).map((key) => [key, undefined])), ...fromLines(set) } }),
+    edits: true,
   });
 
 export const editProtection = (vms: Vm[]) =>
@@ -68,7 +64,7 @@ export const editProtection = (vms: Vm[]) =>
     title: t.protection(text.verbs.vms(vms)),
     fields: [{ name: "on", label: text.vm.protected, kind: "select", options: [["true", text.merge.on], ["false", text.merge.off]], value: String(!vms.every(({ spec }) => spec.deletionProtection)) }],
     command: (vm, { on }) => update(vm, { "deletion-protection": on }),
-    apply: (vm, { on }) => editSpec(vm, () => ({ deletionProtection: on === "true" })),
+    request: (vm, { on }) => patch("vm", vm, { deletionProtection: on === "true" }),
   });
 
 export const editFailover = (vms: Vm[]) =>
@@ -76,7 +72,8 @@ export const editFailover = (vms: Vm[]) =>
     title: t.failover(text.verbs.vms(vms)),
     fields: [{ name: "failover", label: text.create.fields.failover, kind: "select", options: text.create.failovers, value: vms[0]?.spec.failover || "stay" }],
     command: (vm, { failover }) => update(vm, { failover }),
-    apply: (vm, { failover }) => editSpec(vm, () => ({ failover: failover as VmSpec["failover"] })),
+    request: (vm, { failover }) => patch("vm", vm, { failover }),
+    edits: vms.length === 1,
   });
 
 export const editSchedule = (vms: Vm[]) =>
@@ -87,7 +84,8 @@ export const editSchedule = (vms: Vm[]) =>
       { name: "timeZone", label: text.backupPolicies.timeZone, required: true, value: (vms[0]?.schedule ?? Intl.DateTimeFormat().resolvedOptions()).timeZone ?? "UTC" },
     ],
     command: (vm, { times, timeZone }) => novacron("vm schedule", [vm.name, times || "none"], { project: inProject(vm.project), "time-zone": times && timeZone }),
-    apply: (vm, { times, timeZone }) => change("POST", `${vmPath(vm)}:schedule`, { schedule: times?.trim() ? { times, timeZone } : undefined }),
+    request: (vm, { times, timeZone }) => ({ method: "POST", path: `${vmPath(vm)}:schedule`, body: { schedule: times?.trim() ? { times, timeZone } : undefined } }),
+    edits: vms.length === 1,
   });
 
 export const takeSnapshots = (vms: Vm[]) =>
@@ -96,5 +94,5 @@ export const takeSnapshots = (vms: Vm[]) =>
     verb: text.snapshots.take,
     fields: snapshotFields(),
     command: (vm, { name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-    apply: async (vm, { name, mustFreeze }) => completion(await change<Outcome>("POST", `${vmPath(vm)}/snapshots`, { name, mustFreeze: mustFreeze === "true" })),
+    request: (vm, { name, mustFreeze }) => ({ method: "POST", path: `${vmPath(vm)}/snapshots`, body: { name, mustFreeze: mustFreeze === "true" } }),
   });

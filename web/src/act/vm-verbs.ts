@@ -7,6 +7,7 @@ import { text } from "../text/more";
 import { silence } from "./alert";
 import { changeCd, hasCd, rescue } from "./cdrom";
 import { takeSnapshot } from "./disk";
+import { moveDisks } from "./move";
 import { editVmNotes } from "./notes";
 import { type Verb, one } from "./verb";
 import { VM_ACTIONS, type VmAction, actOn, actOnMany, isAllowed, obstacle, supports } from "./vm";
@@ -45,6 +46,7 @@ export const VM_VERBS: Verb<Vm>[] = [
   { id: "schedule", label: text.vmSchedule.label, allowed, many: true, obstacle: inGroup, run: editSchedule },
   { id: "snapshot", label: t.snapshot, allowed: () => may("snapshot"), many: true, obstacle: noSnapshot, run: (vms) => (vms.length === 1 && vms[0] ? takeSnapshot(vms[0]) : takeSnapshots(vms)) },
   { id: "silence", label: text.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name, project }) => silence({ name, project })) },
+  { id: "move-disks", label: text.moves.disks, allowed, obstacle: (vm) => inGroup(vm) || noSnapshot(vm), run: one(moveDisks) },
   { id: "rename", label: t.rename, allowed, obstacle: busy, run: one(rename) },
   { id: "clone", label: t.clone, allowed, obstacle: noSnapshot, run: one(clone) },
   {

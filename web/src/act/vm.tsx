@@ -134,6 +134,17 @@ export function actOn(action: VmAction, vm: Vm): void {
   );
 }
 
+/** Opens the dialog in which an operator confirms that a passive copy may become the VM. */
+export function activate(vm: Vm): void {
+  const words = text.activation;
+  const run = async () => follow(`${words.verb} ${vm.name}`, await change<Outcome>("POST", `${vmPath(vm)}:activate`));
+  openDialog(
+    <ActionDialog title={words.title(vm.name)} verb={words.verb} danger confirm={vm.name} command={() => novacron("vm activate", [vm.name], { project: inProject(vm.project) })} run={run}>
+      <p>{words.effect}</p>
+    </ActionDialog>,
+  );
+}
+
 const CLUSTER = "cluster:";
 
 /** Offers the hosts that can take the VM now, and the other clusters. */

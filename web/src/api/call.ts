@@ -1,6 +1,8 @@
-// API requests, with timeouts, retries, request ids and session renewal.
+// API requests, with timeouts, retries, request ids, dry runs and session renewal.
 import { Cell } from "../live/cell";
+import { text } from "../text";
 import type { Outcome } from "./schema";
+import { SECRET_READS } from "./secret-reads";
 
 export interface Violation {
   field?: string;
@@ -41,8 +43,26 @@ export const lastSeen = { revision: "0" };
 /** Shows the sign-in dialog, and resolves when there is a session again. */
 export const renewal = { ask: async (): Promise<void> => undefined };
 
-/** The outcome of the last change that has taken something away. */
-export const lossyOutcome = new Cell<Outcome | undefined>(undefined);
+/** The user has seen what a change would do, and has not accepted it. */
+export class Declined extends Error {
+  constructor() {
+    super(text.review.declined);
+  }
+}
+
+/** The messages of a dry run that the user must accept before the change is sent. */
+export interface Question {
+  losses: string[];
+  moreLosses: number;
+  warnings: string[];
+  answer: (isAccepted: boolean) => void;
+}
+
+/** The open questions, oldest first. */
+export const questions = new Cell<Question[]>([]);
+
+/** The losses and warnings of the last change that the user had not seen before it. */
+export const unseenEffects = new Cell<Omit<Question, "answer"> | undefined>(undefined);
 
 /** Whether the cluster has lost its majority. Reads then return one node's stale state. */
 export const noQuorum = new Cell(false);
@@ -52,9 +72,10 @@ noQuorum.listen(() => reads.forEach((read) => read.abort()));
 
 /** Calls that have no `freshness` parameter, or that query a host. */
 const NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
-const withFreshness = (path: string) => (noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path);
+const withFreshness = (path: string) => (noQuorum.get() && !NO_FRESHNESS.test(path) ? withQuery(path, "freshness.stale=true") : path);
 
 const TIMEOUT_MS = 20_000;
+const SLOW_TIMEOUT_MS = 6 * 3_600_000;
 /** How long a change waits for background work. Its request id must stay valid. */
 const BACKGROUND_TIMEOUT_MS = 300_000;
 const RETRY_DELAYS_MS = [200, 600, 1500, 3000];
@@ -62,10 +83,34 @@ const UI_HEADER = { "x-novacron-ui": "1" };
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
-/** Reads JSON, with the retries of `send`. */
-export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
+export interface Request {
+  method: Method;
+  path: string;
+  body?: object;
+}
+
+const withQuery = (path: string, query: string) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
+
+/** Leaves secrets out of a response, since the audit log records each read of them. A node of an older release may refuse that. */
+async function withoutSecrets<T>(path: string, read: (path: string) => Promise<T>): Promise<T> {
+  const [bare = ""] = path.split("?");
+  if (!SECRET_READS.some((pattern) => pattern.test(bare))) return read(path);
+
+  try {
+    return await read(withQuery(path, "omitSecrets=true"));
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 400 && /omit_?secrets/i.test(error.message)) return read(path);
+    throw error;
+  }
+}
+
+/** Like `get`, for a page that shows or copies secrets such as user data. */
+export async function getWithSecrets<T>(path: string, signal?: AbortSignal): Promise<T> {
   return (await (await send("GET", path, undefined, signal)).json()) as T;
 }
+
+/** Reads JSON, with the retries of `send`. */
+export const get = <T>(path: string, signal?: AbortSignal) => withoutSecrets(path, (full) => getWithSecrets<T>(full, signal));
 
 /** Reads with a short timeout and no retries, for polling. */
 export async function poll<T>(path: string, timeoutMs: number): Promise<T> {
@@ -75,15 +120,63 @@ export async function poll<T>(path: string, timeoutMs: number): Promise<T> {
   return (await response.json()) as T;
 }
 
-/** Sends a change. Its request id makes it take effect only once, however often it is retried. */
-export async function change<T = unknown>(method: Method, path: string, body: object = {}): Promise<T> {
+/** Sends a request with a `Mutation`. */
+async function mutate({ method, path, body }: Request, fields: { requestId: string } | { validateOnly: true }): Promise<Outcome & { outcome?: Outcome }> {
   // The request would wait for a majority, and could take effect long after the user has given up.
   if (noQuorum.get()) throw new ApiError(0, "");
-  const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
-  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-  const response = await afterBackgroundWork(() => (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation })));
-  const outcome = (await response.json()) as Outcome;
-  if (outcome.losses?.length) lossyOutcome.set(outcome);
+
+  const mutation = { ...fields, sinceRevision: lastSeen.revision };
+  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, String(value)]));
+  const response = await afterBackgroundWork(() => (method === "DELETE" ? send(method, withQuery(path, query.toString())) : send(method, path, { ...body, mutation })));
+  return (await response.json()) as Outcome;
+}
+
+/** Returns what a change would do, or throws its refusal. */
+export async function dryRun(request: Request): Promise<Outcome> {
+  const response = await mutate(request, { validateOnly: true });
+  return response.outcome ?? response;
+}
+
+/** Warnings that only repeat what a dialog says, and are no reason to ask. */
+const ROUTINE_WARNINGS = ["disks", "restart_needed"];
+
+/** Returns the messages of these outcomes that are not in `accepted`. */
+function effectsOf(outcomes: Outcome[], accepted: Set<string>): Omit<Question, "answer"> {
+  const unseen = (all: { message?: string }[]) => [...new Set(all.map(({ message = "" }) => message))].filter((message) => !accepted.has(message));
+  return {
+    losses: unseen(outcomes.flatMap((outcome) => outcome.losses ?? [])),
+    moreLosses: outcomes.reduce((sum, outcome) => sum + (outcome.moreLosses ?? 0), 0),
+    warnings: unseen(outcomes.flatMap((outcome) => outcome.warnings ?? [])),
+  };
+}
+
+/** Asks the user about the losses and warnings that are not yet in `accepted`, and adds them to it. Throws `Declined`. */
+export async function review(outcomes: Outcome[], accepted: Set<string>): Promise<void> {
+  const { losses, moreLosses, warnings } = effectsOf(outcomes, accepted);
+  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter(({ what, message = "" }) => !ROUTINE_WARNINGS.includes(what) && !accepted.has(message));
+  if (!losses.length && !serious.length) return;
+
+  const isAccepted = await new Promise<boolean>((resolve) => {
+    const answer = (isAccepted: boolean) => {
+      questions.set(questions.get().filter((other) => other.answer !== answer));
+      resolve(isAccepted);
+    };
+    questions.set([...questions.get(), { losses, moreLosses, warnings, answer }]);
+  });
+  if (!isAccepted) throw new Declined();
+
+  for (const message of [...losses, ...warnings]) accepted.add(message);
+}
+
+/** Sends a change once the user has accepted what its dry run finds. Its request id makes it take effect only once, however often it is retried. */
+export async function change<T = unknown>(method: Method, path: string, body: object = {}, accepted = new Set<string>()): Promise<T> {
+  const request = { method, path, body };
+  await review([await dryRun(request)], accepted);
+
+  const outcome = await mutate(request, { requestId: crypto.randomUUID() });
+  // Another change may have come between the two, and added losses.
+  const effects = effectsOf([outcome], accepted);
+  if (effects.losses.length || effects.warnings.length) unseenEffects.set(effects);
   return outcome as T;
 }
 
@@ -105,12 +198,19 @@ export async function post<T>(path: string, body: object, signal?: AbortSignal):
   return (await (await send("POST", path, body, signal)).json()) as T;
 }
 
-/** Opens an event stream. */
-export async function stream(path: string, signal: AbortSignal): Promise<ReadableStream<Uint8Array>> {
-  const response = await fetch(path, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
-  if (!response.ok || !response.body) throw await toApiError(response);
-  return response.body;
+/** Like `post`, for a call that responds only when its work is done. It is not retried. */
+export async function postAndWait(path: string, body: object): Promise<void> {
+  const response = await fetchOnce("POST", path, body, undefined, SLOW_TIMEOUT_MS).catch(() => undefined);
+  if (!response?.ok) throw response ? await toApiError(response) : new ApiError(0, "");
 }
+
+/** Opens an event stream. */
+export const stream = (path: string, signal: AbortSignal) =>
+  withoutSecrets(path, async (full) => {
+    const response = await fetch(full, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+    if (!response.ok || !response.body) throw await toApiError(response);
+    return response.body;
+  });
 
 /** Sends a request. Retries transient failures, and waits for a new sign-in after a 401. Throws an `ApiError`. */
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
@@ -141,8 +241,8 @@ async function read(path: string, signal?: AbortSignal): Promise<Response> {
   }
 }
 
-function fetchOnce(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
-  const limit = AbortSignal.timeout(TIMEOUT_MS);
+function fetchOnce(method: Method, path: string, body?: object, signal?: AbortSignal, timeoutMs = TIMEOUT_MS): Promise<Response> {
+  const limit = AbortSignal.timeout(timeoutMs);
   return fetch(path, {
     method,
     headers: body ? { ...UI_HEADER, "content-type": "application/json" } : UI_HEADER,

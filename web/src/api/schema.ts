@@ -113,7 +113,7 @@ export interface components {
             /** @description The address pool that it is from. */
             pool: string;
             project: string;
-            /** @description The name of the VM that it leads to, and that sends from it; empty for none. */
+            /** @description The name of the VM that it leads to, and that sends from it; empty for none. Terraform should have the VM's id here. */
             vm?: string;
             /** @description The id of the VM that it leads to. */
             readonly vmId?: string;
@@ -1541,7 +1541,35 @@ export interface components {
              */
             snapshots?: number;
         };
+        /** @description A volume that was deleted, and can be brought back. It counts in no quota, and its name is free. */
+        DeletedVolume: {
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            deletedAt?: string;
+            /**
+             * Format: uint64
+             * @description How long it is kept, seconds. It is purged earlier if its space is needed, or its host or project is deleted.
+             */
+            expiresInSeconds?: string;
+            /** @description The id that the volume had, and gets again. */
+            id?: string;
+            name?: string;
+            /** @description Whether it stays until a user purges it, because the cluster was restored or recovered after its deletion. Then expires_in_seconds is 0. */
+            onHold?: boolean;
+            /** @description The storage pool it is in; empty for a volume on a host. */
+            pool?: string;
+            project?: string;
+            /**
+             * Format: uint32
+             * @description Size, MiB.
+             */
+            sizeMib?: number;
+        };
         DetachVolumeRequest: {
+            /** @description The caller deletes the volume next. That is refused if its VM has `deletion_protection`. */
+            forDeletion?: boolean;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
             /** @description Name or id. */
@@ -2069,6 +2097,8 @@ export interface components {
             os?: "linux" | "windows";
             /** @description The only project that may use it; empty for all. */
             project?: string;
+            /** @description Whether it stays only for the VMs, deleted VMs and VM groups that use it. It is deleted after the last of them. */
+            readonly retired?: boolean;
             /**
              * Format: uint32
              * @description Number of VMs that use it.
@@ -2333,6 +2363,16 @@ export interface components {
             deletedVms?: components["schemas"]["DeletedVm"][];
             nextPageToken?: string;
             /** Format: uint64 */
+            revision?: string;
+        };
+        ListDeletedVolumesResponse: {
+            deletedVolumes?: components["schemas"]["DeletedVolume"][];
+            /** @description Empty on the last page. */
+            nextPageToken?: string;
+            /**
+             * Format: uint64
+             * @description The revision of the list.
+             */
             revision?: string;
         };
         ListEventsResponse: {
@@ -2608,19 +2648,20 @@ export interface components {
             /** @description Owners that wait for it, the next first. */
             waiters?: string[];
         };
-        /** @description Something that a change takes from a VM or a VM group that remains. */
+        /** @description Something that a change takes from an object, although its call does not say so. Tools ask before they accept it. */
         Loss: {
-            /** @description `vm` or `vm group`. */
+            /** @description The kind of that object, such as `vm`, `vm group` or `volume`. */
             kind?: string;
             /** @description The loss as a sentence. */
             message?: string;
             name?: string;
+            /** @description Empty for an object of the whole cluster. */
             project?: string;
             /**
-             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name, schedule, deletion_protection, volume, vms or budget. firewall: no firewall filters what reaches it. vms: the group shrinks. budget: VMs of the group's minimum are paid only by the hour.
+             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name, schedule, deletion_protection, volume, vms, budget, data, vm, undelete, mapped_images or scope. firewall: no firewall filters what reaches it. vms: the group shrinks. budget: VMs of the group's minimum are paid only by the hour. data: the volume is deleted with its VM. vm: the volume or address stays without its VM. undelete: the deleted VM is purged. scope: the object applies to more than before, or an alert rule to less.
              * @enum {string}
              */
-            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "deletion_protection" | "volume" | "vms" | "budget";
+            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "deletion_protection" | "volume" | "vms" | "budget" | "data" | "vm" | "undelete" | "mapped_images" | "scope";
         };
         Maintenance: {
             /** @description Whether an admin reboots the machines. */
@@ -3199,6 +3240,8 @@ export interface components {
             revision: string;
             /** @description Only in a dry run: whether every object would stay as it is. */
             unchanged?: boolean;
+            /** @description The first 100 warnings about the change or its dry run. A retry has none. */
+            warnings?: components["schemas"]["Warning"][];
         };
         PauseVmGroupRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -3248,6 +3291,14 @@ export interface components {
              */
             scoring?: "spread" | "pack";
         };
+        PlanChangesRequest: {
+            /** @description At most 1,000. Each is planned as if those before it had been made, unless they were refused. */
+            calls?: components["schemas"]["PlannedCall"][];
+        };
+        PlanChangesResponse: {
+            /** @description One for each call, in order. */
+            results?: components["schemas"]["PlannedResult"][];
+        };
         PlanMaintenanceRequest: {
             options?: components["schemas"]["MaintenanceOptions"];
         };
@@ -3256,6 +3307,8 @@ export interface components {
             name?: string;
             /** @description As in PlanVmsRequest. */
             networks?: components["schemas"]["CreateNetworkRequest"][];
+            /** @description As in PlanVmsRequest. */
+            omitSecrets?: boolean;
             project?: string;
             spec?: components["schemas"]["VmGroupSpec"];
         };
@@ -3265,7 +3318,7 @@ export interface components {
             freshness?: components["schemas"]["Freshness"];
             /** @description Networks that the VMs need, at most 1,000; `mutation` is ignored. The plan assumes that the missing ones are created first, and that the others get these routed prefixes. The call fails if one of them would be refused. */
             networks?: components["schemas"]["CreateNetworkRequest"][];
-            /** @description Leave out the values of user data, network configurations and kernel command lines. */
+            /** @description Leave out the old and new values of secrets, such as user data. */
             omitSecrets?: boolean;
             /** @description At most 1,000. Each is planned as if those before it had been applied. */
             vms?: components["schemas"]["WantedVm"][];
@@ -3277,6 +3330,39 @@ export interface components {
              */
             revision?: string;
             vms?: components["schemas"]["PlannedVm"][];
+        };
+        /** @description A call in a plan: one that has a `mutation`, or one that gets an object. */
+        PlannedCall: {
+            /** @description Its name without the service, such as `DeleteVm` or `GetVm`. */
+            method?: string;
+            /** @description Its whole request message as JSON. `mutation` is ignored. */
+            request?: string;
+        };
+        /** @description The error that a call would get. */
+        PlannedRefusal: {
+            /**
+             * Format: int32
+             * @description A gRPC status code.
+             */
+            code?: number;
+            /**
+             * Format: byte
+             * @description A google.rpc.Status, as in grpc-status-details-bin.
+             */
+            details?: string;
+            message?: string;
+            /** @description The stable reason, such as DELETION_PROTECTED. */
+            reason?: string;
+        };
+        /** @description The result of a call in a plan. It has either an outcome, an object or a refusal. */
+        PlannedResult: {
+            /** @description The response to a read, as JSON and without its secrets. */
+            object?: string;
+            /** @description The response to a change, as in its dry run. */
+            outcome?: components["schemas"]["Outcome"];
+            refusal?: components["schemas"]["PlannedRefusal"];
+            /** @description Whether the plan cannot foresee the end of the change's operation, as for a copy of disks. Later calls may be refused only for that reason. */
+            unfinished?: boolean;
         };
         /** @description The planned result for one VM, or one VM group. */
         PlannedVm: {
@@ -3313,6 +3399,8 @@ export interface components {
             takes?: "live" | "next_start" | "rollout";
             /** @description The fields at fault, if it is refused because of them. */
             violations?: components["schemas"]["FieldViolation"][];
+            /** @description As in Outcome. */
+            warnings?: components["schemas"]["Warning"][];
         };
         /** @description A storage pool: a directory that several hosts see, such as an NFS mount. */
         Pool: {
@@ -3478,7 +3566,7 @@ export interface components {
             pricePercent?: number;
             /** @description Machine types whose price was set by SetPrice. */
             readonly prices?: components["schemas"]["CorrectedPrice"][];
-            /** @description The regions that it uses. */
+            /** @description The regions that it uses. One that has machines cannot be removed. */
             regions?: string[];
             /** @description ready, refused or on_hold. refused: the cloud refuses the credentials. on_hold: the cluster was recovered or restored, and changes nothing there until ConfirmProvider. */
             readonly status: string;
@@ -3721,6 +3809,14 @@ export interface components {
             /** @description The name that it gets; no other VM of the project may have it. */
             newName?: string;
             project?: string;
+        };
+        RenameVolumeRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The name that it gets; no other volume of the project may have it. */
+            newName?: string;
+            project?: string;
+            /** @description Name or id. */
+            volume?: string;
         };
         /** @description Limits on the machine that may be rented for a VM. */
         Rent: {
@@ -4984,6 +5080,14 @@ export interface components {
             /** @description Do not start it, even if it was running. */
             stopped?: boolean;
         };
+        UndeleteVolumeRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description A new name, if another volume has taken the old one. */
+            name?: string;
+            project?: string;
+            /** @description Name or id. A name means the volume that was deleted last. */
+            volume?: string;
+        };
         UndoAdviceRequest: {
             /**
              * Format: uint64
@@ -5141,6 +5245,8 @@ export interface components {
              * @description The password of the user in the option `proxy`. Empty keeps the old one, unless that option changes.
              */
             proxyPassword?: string;
+            /** @description All regions that it is to use; empty to keep them. A removed region loses its mapped images and its prices. */
+            regions?: string[];
             /** @description The only fields that change, such as `vcpus_max`. */
             updateMask?: string;
             /** Format: uint32 */
@@ -5419,6 +5525,8 @@ export interface components {
              * @enum {string}
              */
             power?: "running" | "paused" | "stopped";
+            /** @description The ids of the VMs whose guest it continues: the first one of which it is a restore, and the one that its migration to or from a cloud has left behind, while that is kept. Only in GetVm. */
+            readonly predecessors?: string[];
             /** @description The project it belongs to. */
             project: string;
             /** @description The machine that is rented for it, if its host is a zone of a provider. */
@@ -5788,7 +5896,7 @@ export interface components {
             diskBus?: string;
             /** @description Additional, empty disks. */
             disks?: components["schemas"]["Disk"][];
-            /** @description Whether its own disks are encrypted. The cluster needs a data key. MoveVmDisks encrypts the disks of a VM that exists. */
+            /** @description Whether its own disks are encrypted. The cluster needs a data key. MoveVmDisks encrypts the disks of a VM that exists, and nothing decrypts them. */
             encrypt?: boolean;
             /**
              * @description stay, rebuild or restart: what happens when its host is lost. stay, the default: it waits for its host, with its disks. rebuild: it is created again on another host, with new disks from the image. restart: it starts on another host with its own disks, from a pool or a replica. With rebuild and restart, its host ends the guest when it cannot renew its lease, and the VM starts elsewhere only once the guest is known to have ended.
@@ -5809,7 +5917,7 @@ export interface components {
              * @description 1 or 2: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. 0 gives a new VM version 1, and keeps the version of an existing one. If the following fields are empty as well, it keeps those too, because older clients drop them.
              */
             hardwareVersion?: number;
-            /** @description The only host it may be placed on; empty for any. Naming one needs a credential for the whole cluster. */
+            /** @description The only host it may be placed on; empty for any. Changing it needs a credential for the whole cluster, and moves nothing: a VM that has a host can be pinned only to that one. */
             host?: string;
             /** @description The image it boots from; `empty` for an empty root disk, which needs root_disk_mib. */
             image: string;
@@ -5902,7 +6010,7 @@ export interface components {
             readonly createdAt?: string;
             /** @description Whether it is deleted with the VM that has it. */
             deleteWithVm?: boolean;
-            /** @description Whether it is encrypted. MoveVolume encrypts a volume that exists. */
+            /** @description Whether it is encrypted. MoveVolume encrypts a volume that exists, and nothing decrypts it. */
             encrypt?: boolean;
             /**
              * Format: uint64
@@ -5931,7 +6039,7 @@ export interface components {
              * @enum {string}
              */
             readonly state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
-            /** @description The name of the VM that has it. */
+            /** @description The name of the VM that has it. Terraform should have the VM's id here. */
             vm?: string;
             /** @description The id of the VM that has it. */
             readonly vmId?: string;
@@ -5959,6 +6067,20 @@ export interface components {
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;
             spec?: components["schemas"]["VmSpec"];
+        };
+        /** @description An effect of a change that users should know. Tools show it, and do not ask. */
+        Warning: {
+            /** @description As in Loss. */
+            kind?: string;
+            /** @description The warning as a sentence. */
+            message?: string;
+            name?: string;
+            project?: string;
+            /**
+             * @description restart_needed, rollout, cluster_wide, managed, disks, purge or reboot. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. managed: Terraform manages the VM. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. Only a dry run has the last three.
+             * @enum {string}
+             */
+            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "disks" | "purge" | "reboot";
         };
         WatchResponse: {
             /** Format: uint64 */
@@ -6155,6 +6277,7 @@ export type DataKey = components['schemas']['DataKey'];
 export type DeleteOrphanResponse = components['schemas']['DeleteOrphanResponse'];
 export type DeleteSessionResponse = components['schemas']['DeleteSessionResponse'];
 export type DeletedVm = components['schemas']['DeletedVm'];
+export type DeletedVolume = components['schemas']['DeletedVolume'];
 export type DetachVolumeRequest = components['schemas']['DetachVolumeRequest'];
 export type DeviceQuota = components['schemas']['DeviceQuota'];
 export type Disk = components['schemas']['Disk'];
@@ -6207,6 +6330,7 @@ export type ListCommitmentsResponse = components['schemas']['ListCommitmentsResp
 export type ListCostsResponse = components['schemas']['ListCostsResponse'];
 export type ListCredentialsResponse = components['schemas']['ListCredentialsResponse'];
 export type ListDeletedVmsResponse = components['schemas']['ListDeletedVmsResponse'];
+export type ListDeletedVolumesResponse = components['schemas']['ListDeletedVolumesResponse'];
 export type ListEventsResponse = components['schemas']['ListEventsResponse'];
 export type ListFirewallsResponse = components['schemas']['ListFirewallsResponse'];
 export type ListForeignVmsResponse = components['schemas']['ListForeignVmsResponse'];
@@ -6277,10 +6401,15 @@ export type Outcome = components['schemas']['Outcome'];
 export type PauseVmGroupRequest = components['schemas']['PauseVmGroupRequest'];
 export type Picture = components['schemas']['Picture'];
 export type PlacementRules = components['schemas']['PlacementRules'];
+export type PlanChangesRequest = components['schemas']['PlanChangesRequest'];
+export type PlanChangesResponse = components['schemas']['PlanChangesResponse'];
 export type PlanMaintenanceRequest = components['schemas']['PlanMaintenanceRequest'];
 export type PlanVmGroupRequest = components['schemas']['PlanVmGroupRequest'];
 export type PlanVmsRequest = components['schemas']['PlanVmsRequest'];
 export type PlanVmsResponse = components['schemas']['PlanVmsResponse'];
+export type PlannedCall = components['schemas']['PlannedCall'];
+export type PlannedRefusal = components['schemas']['PlannedRefusal'];
+export type PlannedResult = components['schemas']['PlannedResult'];
 export type PlannedVm = components['schemas']['PlannedVm'];
 export type Pool = components['schemas']['Pool'];
 export type PostVmGroupLoadRequest = components['schemas']['PostVmGroupLoadRequest'];
@@ -6305,6 +6434,7 @@ export type RehearseStandbyRequest = components['schemas']['RehearseStandbyReque
 export type RemoteOptions = components['schemas']['RemoteOptions'];
 export type RemoveMemberRequest = components['schemas']['RemoveMemberRequest'];
 export type RenameVmRequest = components['schemas']['RenameVmRequest'];
+export type RenameVolumeRequest = components['schemas']['RenameVolumeRequest'];
 export type Rent = components['schemas']['Rent'];
 export type RentOffer = components['schemas']['RentOffer'];
 export type Rental = components['schemas']['Rental'];
@@ -6383,6 +6513,7 @@ export type Token = components['schemas']['Token'];
 export type TransferLeaderRequest = components['schemas']['TransferLeaderRequest'];
 export type TransferLeaderResponse = components['schemas']['TransferLeaderResponse'];
 export type UndeleteVmRequest = components['schemas']['UndeleteVmRequest'];
+export type UndeleteVolumeRequest = components['schemas']['UndeleteVolumeRequest'];
 export type UndoAdviceRequest = components['schemas']['UndoAdviceRequest'];
 export type UnlockSecretsRequest = components['schemas']['UnlockSecretsRequest'];
 export type UnreachablePeer = components['schemas']['UnreachablePeer'];
@@ -6429,6 +6560,7 @@ export type Volume = components['schemas']['Volume'];
 export type WaitOperationRequest = components['schemas']['WaitOperationRequest'];
 export type WakeHostRequest = components['schemas']['WakeHostRequest'];
 export type WantedVm = components['schemas']['WantedVm'];
+export type Warning = components['schemas']['Warning'];
 export type WatchResponse = components['schemas']['WatchResponse'];
 export type WriteBlocksRequest = components['schemas']['WriteBlocksRequest'];
 export type WriteBlocksResponse = components['schemas']['WriteBlocksResponse'];

@@ -38,7 +38,7 @@ const vmHit = (vm: Vm): Hit => ({ key: `vm ${vm.id}`, name: vm.name, about: t.wi
 const hostHit = (host: Host): Hit => ({ key: `host ${host.id}`, name: host.name, about: t.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 
 function pages(): Hit[] {
-  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...(hasRole("admin") ? ["/audit"] : []), ...(session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"])];
+  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...(hasRole("admin") ? ["/access/sign-on", "/audit"] : []), ...(session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"])];
   return [
     ...navEntries().flat().map(({ id, path }) => page(text.pages[id] ?? id, path)),
     page(text.create.title, "/vms/new"),

@@ -44,6 +44,7 @@ export const PAGES: Page[] = [
   { path: "/projects", page: lazy("Projects") },
   { path: "/projects/*", page: lazy("ProjectPage") },
   { path: "/access", page: lazy("Access") },
+  { path: "/access/sign-on", page: lazy("SignOn") },
   { path: "/audit", page: lazy("Audit") },
   { path: "/settings", page: lazy("Settings") },
   { path: "/settings/*", page: lazy("Settings") },

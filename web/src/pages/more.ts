@@ -3,6 +3,7 @@ import { listenForMenus } from "../act/menus";
 import { recordVisits } from "../nav/recent";
 import { Audit } from "./access/audit";
 import { Access } from "./access/page";
+import { SignOn } from "./access/sign-on";
 import { AdvicePage } from "./advice/page";
 import { SavingsPage } from "./advice/savings";
 import { Alerts } from "./alerts/page";
@@ -79,6 +80,7 @@ export const pages = {
   Recovery,
   SavingsPage,
   Settings,
+  SignOn,
   UsagePage,
   VmGroups,
   VmPage,

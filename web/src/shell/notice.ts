@@ -1,5 +1,5 @@
 // Messages in the footer about the user's actions. Screen readers announce them.
-import { lossyOutcome } from "../api/call";
+import { unseenEffects } from "../api/call";
 import { Cell } from "../live/cell";
 import { text } from "../text";
 
@@ -36,10 +36,13 @@ export function setNotice(id: number, notice: Notice): void {
 /** Shows a short message. An empty one means that no node responded. */
 export const showNotice = (what: string) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });
 
-lossyOutcome.listen(() => {
-  const { losses = [], moreLosses = 0 } = lossyOutcome.get() ?? {};
-  const shown = losses.slice(0, LOSSES_SHOWN).map(({ message }) => `${message}.`);
+unseenEffects.listen(() => {
+  const { losses = [], moreLosses = 0, warnings = [] } = unseenEffects.get() ?? {};
+  if (!losses.length) return showNotice(`${warnings.slice(0, LOSSES_SHOWN).join(". ")}.`);
+
+  const id = newNoticeId();
+  const shown = losses.slice(0, LOSSES_SHOWN).map((message) => `${message}.`);
   const more = losses.length - shown.length + moreLosses;
-  const [id, what] = [newNoticeId(), [...shown, ...(more ? [text.footer.moreLosses(more)] : [])].join(" ")];
+  const what = [...shown, ...(more ? [text.footer.moreLosses(more)] : [])].join(" ");
   setNotice(id, { what, state: "warning", buttons: [[text.footer.dismiss, () => removeNotice(id)]] });
 });

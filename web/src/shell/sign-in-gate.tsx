@@ -5,6 +5,7 @@ import { useCell } from "../live/cell";
 import { SignIn, SignInAgain } from "../pages/sign-in";
 import { text } from "../text";
 import { Dialogs } from "../ui/dialog";
+import { Review } from "./review";
 
 export function SignInGate({ children }: { children: ComponentChildren }) {
   const user = useCell(session);
@@ -15,6 +16,7 @@ export function SignInGate({ children }: { children: ComponentChildren }) {
     <>
       {children}
       <Dialogs />
+      <Review />
       {expired && <SignInAgain />}
     </>
   );

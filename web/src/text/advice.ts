@@ -89,7 +89,8 @@ export const adviceTexts = {
     effect: "VMs are restarted without a question. A rented VM whose failover is “new disks from the image” may be moved, and then loses the data on its disks.",
     paused: "paused",
     pausedTitle: (project: string) => `${project} applies no more advice`,
-    pausedEffect: "Two changes were undone. Saving the policy resumes it.",
+    pausedEffect: "Two changes were undone. Resume the policy, or change it, to apply advice again.",
+    resume: "Resume",
   },
   commitments: {
     title: "Commitments",
@@ -99,7 +100,6 @@ export const adviceTexts = {
     changeTitle: (name: string) => `Commitment ${name}`,
     family: "Machine family",
     familyHint: "Such as m7i for m7i.large.",
-    exists: "Has a commitment already; change that one",
     used: "CPUs in use",
     ends: "Ends",
     endsHint: "At the start of this day in UTC.",

@@ -90,6 +90,7 @@ export const groupTexts = {
     templateTitle: (name: string) => `New template for ${name}`,
     replace: "Replace the VMs",
     rollout: "The VMs are replaced a fifth at a time, new ones first. The old ones are deleted with their disks. If three new VMs fail, the last healthy template returns.",
+    inPlace: "If only labels or notes change, the VMs get them and stay.",
     unchanged: "Nothing differs from the current template.",
     changes: "What changes",
     retryTitle: (name: string) => `Try the failed template of ${name} again?`,

@@ -1,5 +1,6 @@
 // Texts of the second bundle.
 import { text as first } from "../text";
+import { adminTexts } from "./admin";
 import { adviceTexts } from "./advice";
 import { backupTexts } from "./backups";
 import { costTexts } from "./cost";
@@ -24,11 +25,14 @@ const own = {
     size: "Disk",
     copies: "Copies on",
     origin: "From",
-    inUse: "VMs use it",
+    retire: "Retire",
+    retired: "retired",
+    retireTitle: (name: string) => `Retire the image ${name}?`,
+    retireEffect: "New VMs cannot use it. Its VMs, deleted VMs and groups keep working, and it is deleted after the last of them.",
     add: "Add image",
     upload: "Upload",
     addEmpty: "Add without a disk",
-    addHint: "Upload a disk from this machine, or run the command below: it also downloads cloud images such as debian:13, and converts disks of VMware and others.",
+    addHint: "Upload a disk from this machine. To download a cloud image, run “novacron image create --from debian:13”. That command also converts disks of VMware and others.",
     disk: "Disk",
     diskHint: "qcow2, raw, or a CD whose name ends in .iso. Without a disk, the image serves simulated hosts only.",
     sent: "Uploaded",
@@ -59,12 +63,9 @@ const own = {
     all: "all projects",
     applies: "Applies to",
     unlimited: "unlimited",
-    projectHint: "Empty for all projects.",
     bandwidth: "MiB/s",
     bandwidthHint: "The most a migration may use; empty for no limit.",
     downtime: "Downtime, ms",
-    downtimeHint: "The longest pause of the guest at the end; empty for 300.",
-    connections: "Parallel connections",
     whenUnresponsive: "If the guest shows no sign of life afterwards",
     unresponsiveOptions: [["stay", "Leave it on the new host"], ["return", "Migrate it back"]] as Options,
     neverSlowDown: "Never slow the guest down",
@@ -91,7 +92,6 @@ const own = {
     rentVm: (provider: string) => `${provider}: a VM's machine, at most an hour`,
     rentAll: (provider: string) => `${provider}: all together, at most an hour`,
     rent: (provider: string, price: string) => `${provider} up to ${price}`,
-    members: "Members",
     notEmpty: "It still has VMs",
     delete: (name: string) => `Delete the project ${name}?`,
     deleteEffect: "Its images, credentials and locks are deleted with it.",
@@ -107,7 +107,7 @@ const own = {
     actionsHint: "Any of view, power, console, exec, snapshot, backup and restore. They replace the role, and the credential sees nothing but VMs.",
     actionsOrLoad: "cannot be combined with the load of a group",
     labels: "Only VMs with the labels",
-    labelsHint: "Such as team=shop, tier=web.",
+    labelsHint: "KEY=VALUE, one a line.",
     needsActions: "needs a list of actions",
     vmLabels: "Labels of its VMs",
     whole: "whole cluster",
@@ -151,6 +151,7 @@ const own = {
     profileHint: "If the file has several.",
     regions: "Regions",
     regionsHint: "Empty for the one in the credentials.",
+    changeRegionsHint: "With spaces between them. A removed region loses its mapped images and its prices.",
     endpoint: "Endpoint",
     endpointHint: "Empty for the vendor's own.",
     vcpusMax: "CPUs, at most",
@@ -175,7 +176,10 @@ const own = {
     map: "Map an image",
     mapTitle: (name: string) => `Name an image at ${name}`,
     called: "Its name or ID there",
-    calledHint: "Empty to remove it.",
+    noImages: "No image has a name there yet.",
+    remapTitle: (image: string, region: string) => `Change the name of ${image} in ${region}`,
+    unmapTitle: (image: string, region: string) => `Remove the name of ${image} in ${region}?`,
+    unmapEffect: "No more machines are rented there for VMs with this image. Those that exist run on.",
     confirm: "Release the hold",
     confirmTitle: (name: string) => `Does only this cluster use ${name}?`,
     confirmEffect: "The cluster was restored. If the old one still runs, both would rent and delete the same machines.",
@@ -251,4 +255,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, everywhere, recovery, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };
+export const text = { ...first, ...own, everywhere, recovery, ...adminTexts, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };

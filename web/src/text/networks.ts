@@ -146,7 +146,6 @@ export const networkTexts = {
     noPools: "No address pools yet. An admin of the cluster creates them, and offers them to projects.",
     addPool: "Create pool",
     poolEffect: "Nothing else in the existing network may use this range.",
-    poolExists: "is taken by another pool",
     changePool: (name: string) => `Change the pool ${name}`,
     deletePool: (name: string) => `Delete the pool ${name}?`,
     poolInUse: "Addresses of it are taken",
@@ -157,7 +156,6 @@ export const networkTexts = {
     used: "Taken",
     quotas: "Offered to",
     quotasHint: "PROJECT=NUMBER, one a line: the most addresses that the project's members may take.",
-    noQuotas: "must be pairs such as shop=4",
   },
   vmNetwork: {
     nic: (position: number) => `NIC ${position}`,

@@ -60,7 +60,7 @@ export const overview = {
     node: (name: string) => `Node ${name} is unreachable`,
     nodeAdvice: (hosts: number, guests: number, last: boolean) =>
       [
-        hosts ? `${hosts === 1 ? "Its host is" : `Its ${hosts} hosts are`} lost; the state of ${vms(guests)} is unknown.` : "Its hosts still hold their leases.",
+        hosts ? `${hosts === 1 ? "Its host is" : `Its ${hosts} hosts are`} lost${guests ? `; the state of ${vms(guests)} is unknown` : ", without VMs"}.` : "Its hosts still hold their leases.",
         "Check the machine and its network.",
         last ? "If one more node fails, nothing can be changed." : "",
       ].join(" "),
@@ -70,6 +70,7 @@ export const overview = {
     quorumAdvice: "If one more node is lost, nothing can be changed. Bring the missing nodes back, or add one.",
     host: (name: string) => `Host ${name} is lost`,
     hostAdvice: (guests: number) => `The state of ${vms(guests)} is unknown. If the machine is off, confirm it: VMs that may fail over then start elsewhere.`,
+    hostEmpty: "It has no VMs. Check the machine and its network, or remove the host.",
     hostEnded: (guests: number) => `Its guests have ended. ${vms(guests)} wait for the host or for capacity elsewhere.`,
     pending: (count: number, name: string) => (count === 1 ? `${name} has no host` : `${n(count)} VMs have no host`),
     failed: (count: number, name: string) => (count === 1 ? `${name} has failed` : `${n(count)} VMs have failed`),

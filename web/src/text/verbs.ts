@@ -56,6 +56,7 @@ export const verbTexts = {
     taken: "is the name of another VM in the project",
     rebuildEffect: "The guest is powered off, and its root disk gets the content of the image. Other disks, volumes and addresses stay. A snapshot keeps the old disks for a day.",
     again: (name: string) => `Create ${name} again?`,
+    forgotten: "Its user data can no longer be read. Create a new VM instead.",
     againEffect: "It gets its last configuration, and new disks from the image. To get its old disks back, look under Deleted VMs.",
   },
   maintenance: {

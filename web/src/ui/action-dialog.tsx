@@ -1,6 +1,7 @@
 // The dialog that confirms an action. It shows the effect, the fields and the equivalent CLI command.
 import { type ComponentChildren, isValidElement } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Declined } from "../api/call";
 import { text } from "../text";
 import { allValid, validationError } from "./validate";
 import { Command } from "./command";
@@ -24,6 +25,8 @@ interface Props {
   large?: boolean;
   /** Whether the action is not possible with the current values. The preview says why. */
   disabled?: boolean;
+  /** Whether the fields show present values, so that there is nothing to do without an edit. */
+  edits?: boolean;
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
@@ -40,10 +43,14 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, disabled, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
-  const fields = [...first, ...groups.flatMap((group) => group.fields)];
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, disabled, edits, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
   const { typed, set, discard } = useDraft(title, preset);
-  const values = filled(fields, typed);
+  const all = [{ id: "", title: "", fields: first }, ...groups];
+  const values = filled(all.flatMap((group) => group.fields), typed);
+  const visible = all.map((group) => ({ ...group, fields: group.fields.filter(({ when }) => when?.(values) ?? true) })).filter((group) => group.fields.length);
+  const fields = visible.flatMap((group) => group.fields);
+  const isUnchanged = edits && fields.every(({ name, value = "" }) => values[name] === value);
+  const line = isUnchanged ? undefined : command?.(values);
   const [confirmation, setConfirmation] = useState("");
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
@@ -57,6 +64,8 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
   const submit = async (event: Event) => {
     event.preventDefault();
     if (!allValid(fields, values)) return;
+    if (isUnchanged) return cancel();
+
     setBusy(true);
     try {
       const next = await run?.(values, typed);
@@ -65,7 +74,7 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
       if (!open.current) return;
       isValidElement(next) ? openDialog(next) : closeDialog();
     } catch (reason) {
-      setError(reason);
+      setError(reason instanceof Declined ? undefined : reason);
       setBusy(false);
     }
   };
@@ -86,7 +95,7 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
     <Dialog title={title} large={large || groups.length > 0} onClose={cancel}>
       <form onSubmit={submit}>
         {children}
-        <Groups groups={[{ id: "", title: "", fields: first }, ...groups]} values={values} input={input} />
+        <Groups groups={visible} values={values} input={input} />
         {preview?.(values)}
         {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required autofocus={onlyChecks} current={confirmation} onChange={setConfirmation} />}
         {error !== undefined && (
@@ -105,7 +114,7 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
             </button>
           )}
         </div>
-        {command && <Command line={command(values)} />}
+        {line && <Command line={line} />}
       </form>
     </Dialog>
   );

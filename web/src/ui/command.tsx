@@ -8,17 +8,18 @@ export const COMMANDS_MAX = 5;
 
 /** `null` is written as an empty argument, which clears a value. */
 type Option = string | number | boolean | string[] | null | undefined;
+export type Options = Record<string, Option>;
 
 /** Quotes a value for the shell. An empty value becomes the placeholder `NAME`. */
 const shellQuote = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
 
 /** Builds a `novacron` command line for display; options that are empty, false or absent are left out. */
-export function novacron(verb: string, names: (string | undefined)[] = [], options: Record<string, Option> = {}): string {
+export function novacron(verb: string, names: (string | undefined)[] = [], options: Options = {}): string {
   const parts = ["novacron", verb, ...names.map(shellQuote)];
   for (const [option, value] of Object.entries(options)) {
     for (const one of Array.isArray(value) ? value : [value]) {
       if (one === undefined || one === "" || one === false) continue;
-      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
+      parts.push(one === true ? `--${option}` : `--${option}${String(one).startsWith("-") ? "=" : " "}${one === null ? "''" : shellQuote(String(one))}`);
     }
   }
   return parts.join(" ");

@@ -22,6 +22,8 @@ export interface Point {
 interface Props {
   title: string;
   large?: boolean;
+  /** Whether it interrupts the user with a question. */
+  alert?: boolean;
   /** Shows it as a small popup here, which a click outside dismisses. */
   at?: Point;
   /** Called on dismissal. Without it, the dialog cannot be dismissed. */
@@ -37,7 +39,7 @@ function place(popup: HTMLElement, { x, y }: Point): void {
   popup.style.top = `${Math.max(MARGIN_PX, Math.min(y, innerHeight - popup.offsetHeight - MARGIN_PX))}px`;
 }
 
-export function Dialog({ title, large, at, onClose, children }: Props) {
+export function Dialog({ title, large, alert, at, onClose, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const heading = useId();
   const unmounted = useRef(false);
@@ -72,7 +74,7 @@ export function Dialog({ title, large, at, onClose, children }: Props) {
     onClose?.();
   };
   return (
-    <dialog ref={dialog} class={at ? "popup" : large ? "large" : ""} aria-labelledby={heading} onCancel={cancel} onClose={closed} onClick={outside} onContextMenu={outside}>
+    <dialog ref={dialog} role={alert ? "alertdialog" : undefined} class={at ? "popup" : large ? "large" : ""} aria-labelledby={heading} onCancel={cancel} onClose={closed} onClick={outside} onContextMenu={outside}>
       <h2 id={heading}>{title}</h2>
       {children}
     </dialog>

@@ -1,13 +1,15 @@
 // A labelled form field, with a hint and a validation error.
 import { useId } from "preact/hooks";
 import { text } from "../text";
+import type { Values } from "./draft";
 import { formatFieldError } from "./message";
+import { mib, toMib } from "./units";
 
 export interface FieldSpec {
   name: string;
   label: string;
   hint?: string;
-  kind?: "text" | "number" | "price" | "duration" | "size" | "select" | "check" | "area" | "prose" | "keys" | "secret" | "file";
+  kind?: "text" | "number" | "price" | "duration" | "size" | "sizes" | "select" | "check" | "area" | "pairs" | "prose" | "keys" | "secret" | "file";
   options?: [value: string, label: string][];
   /** The initial value. */
   value?: string;
@@ -19,7 +21,13 @@ export interface FieldSpec {
   format?: [pattern: RegExp, message: string];
   /** The field's path in API errors, if it differs from `name`. */
   path?: string;
+  /** Whether the field applies to the form's other values. It is hidden otherwise. */
+  when?: (values: Values) => boolean;
 }
+
+/** A field's value as the form shows it. */
+export const displayValue = ({ options, kind, value = "" }: FieldSpec) =>
+  kind === "check" ? (value === "true" ? text.merge.on : text.merge.off) : (options?.find(([option]) => option === value)?.[1] ?? (value || text.merge.nothing));
 
 interface Props extends FieldSpec {
   current: string;
@@ -40,13 +48,37 @@ const SUGGESTIONS_MAX = 100;
 /** A long list is cut to the first values that contain the typed text, because each one is an element. */
 const proposed = (all: string[], typed: string) => (all.length > SUGGESTIONS_MAX ? all.filter((value) => value.includes(typed)).slice(0, SUGGESTIONS_MAX) : all);
 
+/** Below these sizes, a number without a unit was probably meant as GiB. */
+const SMALL_MEMORY_MIB = 256;
+const SMALL_DISK_MIB = 1024;
+
+/** Says how a text will be read, where users may expect something else. */
+function reading(name: string, kind: FieldSpec["kind"], typed: string): { note: string; isDoubtful: boolean } | undefined {
+  if (kind === "pairs" && /=.*,\s*[\w./-]+=/.test(typed)) return { note: text.form.comma, isDoubtful: true };
+  if (kind !== "size" && kind !== "sizes") return undefined;
+
+  const sizes = kind === "size" ? [typed.trim()] : typed.split(/[\s,]+/).filter(Boolean);
+  const bare = sizes.filter((size) => !/[kmgt]/i.test(size) && toMib(size) > 0);
+  if (!bare.length) return undefined;
+
+  const small = bare.find((size) => toMib(size) < (/memory/i.test(name) ? SMALL_MEMORY_MIB : SMALL_DISK_MIB));
+  const shown = text.form.size(sizes.map((size) => mib(toMib(size) || 0)));
+  return { note: small ? `${shown}. ${text.form.small(String(parseFloat(small)))}` : shown, isDoubtful: small !== undefined };
+}
+
 export function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }: Props) {
   const id = useId();
-  const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || undefined;
+  const read = reading(name, kind, current);
+  const about = [read && `${id}-reading`, hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || undefined;
   const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : undefined };
   const onInput = (event: Typed) => onChange(event.currentTarget.value);
   const notes = (
     <>
+      {read && (
+        <p class={read.isDoubtful ? "doubtful" : "hint"} id={`${id}-reading`}>
+          {read.note}
+        </p>
+      )}
       {hint && (
         <p class="hint" id={`${id}-hint`}>
           {hint}
@@ -81,7 +113,7 @@ export function Field({ name, label, hint, kind = "text", options = [], suggesti
             </option>
           ))}
         </select>
-      ) : kind === "area" || kind === "prose" || kind === "keys" || kind === "file" ? (
+      ) : kind === "area" || kind === "pairs" || kind === "prose" || kind === "keys" || kind === "file" ? (
         <>
           <textarea {...shared} rows={kind === "prose" ? 6 : 3} spellcheck={kind === "prose"} placeholder={placeholder} value={current} onInput={onInput} />
           {kind === "file" && <input type="file" aria-label={text.form.file(label)} onChange={(event) => void event.currentTarget.files?.[0]?.text().then(onChange)} />}

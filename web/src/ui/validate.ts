@@ -14,6 +14,7 @@ export function validationError({ kind, format }: FieldSpec, value = ""): string
   if (format && !format[0].test(value.trim())) return format[1];
   if ((kind === "number" || kind === "price") && !Number.isFinite(Number(value))) return text.form.noNumber;
   if (kind === "size" && Number.isNaN(toMib(value))) return text.form.noSize;
+  if (kind === "sizes" && value.split(/[\s,]+/).some((size) => size && Number.isNaN(toMib(size)))) return text.form.noSize;
   if (kind === "duration" && Number.isNaN(toMs(value))) return text.form.noTime;
   if (kind === "keys" && value.split("\n").some((line) => line.trim() && !KEY.test(line.trim()))) return text.form.noKey;
   return undefined;

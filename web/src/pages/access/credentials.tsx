@@ -15,7 +15,7 @@ import { Secret } from "../../ui/secret";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
-import { fromLines, words } from "../create/pairs";
+import { PAIRS, fromLines, words } from "../create/pairs";
 
 const t = text.access;
 const DAY = 86_400;
@@ -28,7 +28,7 @@ async function accessFile(bearer = "", project = ""): Promise<string> {
 }
 
 /** The dashboard's URL for other users. This page may be served by a proxy on the user's own machine. */
-function address(): string {
+export function dashboardUrl(): string {
   const node = cluster.get()?.nodes?.[0]?.apiAddress;
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;
 }
@@ -46,7 +46,7 @@ async function create(values: Values) {
   if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t.needsActions);
   const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(values), labels, project, ttlSeconds: Number(days || 90) * DAY });
   const content = await accessFile(created.bearer, project).catch(() => "");
-  return <Secret title={t.created(name ?? "")} hint={group.trim() ? text.groupActions.onlyCreated : t.createdHint(address())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
+  return <Secret title={t.created(name ?? "")} hint={group.trim() ? text.groupActions.onlyCreated : t.createdHint(dashboardUrl())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
 }
 
 function command(values: Values): string {
@@ -69,7 +69,7 @@ function NewCredential({ project: first }: { project: string }) {
         { name: "project", label: text.columns.project, kind: "select", options: own ? [[own, own]] : [["", t.whole], ...projects], value: first || own || "" },
         { name: "days", label: t.days, kind: "number", value: "90", path: "ttlSeconds" },
         { name: "actions", label: t.actions, hint: t.actionsHint, path: "only" },
-        { name: "labels", label: t.labels, hint: t.labelsHint },
+        { name: "labels", label: t.labels, kind: "pairs", format: PAIRS, hint: t.labelsHint },
         { name: "group", label: text.groupActions.only, hint: text.groupActions.onlyHint },
       ]}
       command={command}

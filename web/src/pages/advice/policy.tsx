@@ -1,15 +1,13 @@
 // Projects' policies for advice: whether it is applied automatically, and when.
-import { ApiError, change, get } from "../../api/call";
-import type { AdvicePolicy, Project } from "../../api/schema";
+import { reportFailure } from "../../act/backup";
+import { ApiError } from "../../api/call";
+import type { Project } from "../../api/schema";
+import { edit } from "../../edit/dialog";
+import { patch, sendChange } from "../../edit/request";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { ActionDialog } from "../../ui/action-dialog";
 import { AdminButton } from "../../ui/admin-button";
-import { novacron } from "../../ui/command";
-import { openDialog } from "../../ui/dialog";
-import { type Values, filled } from "../../ui/draft";
 import { Facts } from "../../ui/facts";
-import type { FieldSpec } from "../../ui/field";
 import { ActionGroup } from "../../ui/outdated";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
@@ -17,39 +15,34 @@ import { percent } from "../../ui/units";
 
 const t = text.advicePolicy;
 
-const fields = ({ mode = "advise", window, timeZone = "UTC", dailyPercent = 5, metered }: AdvicePolicy = {}): FieldSpec[] => [
-  { name: "mode", label: t.mode, kind: "select", options: t.modes, value: mode },
-  { name: "dailyPercent", label: t.shareField, required: true, format: [/^([1-9]\d?|100)$/, t.shareFormat], value: String(dailyPercent) },
-  { name: "window", label: t.window, hint: t.windowHint, placeholder: t.quietHour, value: window },
-  { name: "timeZone", label: text.backupPolicies.timeZone, value: window ? timeZone : Intl.DateTimeFormat().resolvedOptions().timeZone },
-  { name: "metered", label: t.metered, hint: t.meteredHint, kind: "check", value: metered ? "true" : "" },
-];
-
-const toPolicy = (v: Values) => ({ mode: v.mode, window: v.window?.trim(), timeZone: v.window?.trim() && (v.timeZone?.trim() || "UTC"), dailyPercent: Number(v.dailyPercent), metered: v.metered === "true" });
-
 /** The API reports an unknown time zone as a problem of the window. */
-function atItsField(error: unknown): never {
+function atItsField(error: unknown): unknown {
   const problem = error instanceof ApiError ? error.fields["advice.window"] : undefined;
-  throw problem?.includes("no time zone") ? ApiError.invalid("timeZone", problem) : error;
+  return problem?.includes("no time zone") ? ApiError.invalid("advice.timeZone", problem) : error;
 }
 
-function changePolicy({ name, advice }: Project): void {
-  const path = urlPath`/v1/projects/${name}`;
-  const command = (values: Values) => {
-    const { mode, window, timeZone, dailyPercent, metered } = toPolicy(values);
-    return novacron("project update", [name], { advice: mode, window: window || "none", "time-zone": timeZone, "advice-share": dailyPercent, metered: String(metered) });
-  };
-  // The call replaces the whole policy, so fields that were not edited get their newest values.
-  const run = async (_: Values, typed: Values) => {
-    const { etag, advice } = await get<Project>(path);
-    await change("PATCH", path, { etag, advice: toPolicy(filled(fields(advice), typed)) }).catch(atItsField);
-  };
-  openDialog(
-    <ActionDialog title={t.title(name)} verb={text.form.save} fields={fields(advice)} preview={({ mode }) => mode === "apply" && <p class="message">{t.effect}</p>} command={command} run={run}>
-      {advice?.paused && <p>{t.pausedEffect}</p>}
-    </ActionDialog>,
-  );
+function changePolicy(project: Project): void {
+  edit({
+    kind: "project",
+    object: project,
+    title: t.title(project.name),
+    only: (path) => path.startsWith("advice."),
+    adjust: { "advice.dailyPercent": { format: [/^([1-9]\d?|100)$/, t.shareFormat] }, "advice.timeZone": { when: (values) => Boolean(values["advice.window"]?.trim()) } },
+    explain: atItsField,
+    preview: (values) => values["advice.mode"] === "apply" && <p class="message">{t.effect}</p>,
+    children: project.advice?.paused && <p>{t.pausedEffect}</p>,
+  });
 }
+
+/** Setting a paused policy resumes it. */
+const resume = (project: Project) => reportFailure(sendChange(patch("project", project, { "advice.mode": project.advice?.mode })));
+
+const Actions = ({ project }: { project: Project }) => (
+  <>
+    {project.advice?.paused && <AdminButton label={t.resume} act={() => resume(project)} />}
+    <AdminButton label={t.change} act={() => changePolicy(project)} />
+  </>
+);
 
 const FACTS: Column<Project>[] = [
   { id: "mode", name: t.mode, cell: ({ advice }) => (advice?.paused ? <State state="on_hold" word={t.paused} /> : t.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1]) },
@@ -60,7 +53,7 @@ const FACTS: Column<Project>[] = [
 const COLUMNS: Column<Project>[] = [
   { id: "name", name: text.columns.project, sortKey: ({ name }) => name, cell: ({ name }) => <a href={urlPath`/projects/${name}`}>{name}</a> },
   ...FACTS,
-  { id: "actions", name: text.operations.actions, share: 0.8, cell: (row) => <AdminButton label={t.change} act={() => changePolicy(row)} /> },
+  { id: "actions", name: text.operations.actions, share: 1.2, cell: (row) => <Actions project={row} /> },
 ];
 
 export const Policies = ({ projects }: { projects: Project[] }) => (
@@ -79,7 +72,7 @@ export const PolicySection = ({ project }: { project: Project }) => (
         <a href={urlPath`/cost/advice?q=project:${project.name}`}>{t.section}</a>
       </h2>
       <ActionGroup>
-        <AdminButton label={t.change} act={() => changePolicy(project)} />
+        <Actions project={project} />
       </ActionGroup>
     </header>
     <Facts of={FACTS.map(({ name, cell }) => [name, cell(project)])} />

@@ -1,5 +1,5 @@
 // Alerts, alert rules and silences.
-import { acknowledge, silence, testReceivers } from "../../act/alert";
+import { acknowledge, changeSilence, silence, testReceivers } from "../../act/alert";
 import { deleteRule, deleteSilence, setRule } from "../../act/alert-rule";
 import type { Alert, AlertRule, ListAlertRulesResponse, ListSilencesResponse, Silence } from "../../api/schema";
 import { hasRole, seesCluster } from "../../api/session";
@@ -119,9 +119,14 @@ const SILENCES: Column<Silence>[] = [
     name: text.operations.actions,
     cell: (row) =>
       hasRole("operator", "cluster") && (
-        <button type="button" class="small" onClick={() => deleteSilence(row)}>
-          {t.endSilence}
-        </button>
+        <span class="actions">
+          <button type="button" class="small" onClick={() => changeSilence(row)}>
+            {text.vm.change}
+          </button>
+          <button type="button" class="small" onClick={() => deleteSilence(row)}>
+            {t.endSilence}
+          </button>
+        </span>
       ),
   },
 ];

@@ -1,5 +1,5 @@
 // The policies for backups, replicas and scheduled snapshots.
-import { PERIODS, deletePolicy, interval, setPolicy } from "../../act/backup-policy";
+import { PERIODS, deletePolicy, interval, setPolicy, setReplicaPolicy } from "../../act/backup-policy";
 import type { BackupPolicy } from "../../api/schema";
 import { text } from "../../text/more";
 import { AdminButton } from "../../ui/admin-button";
@@ -24,7 +24,7 @@ const columns = (setup: Setup): Column<BackupPolicy>[] => [
   { id: "applies", name: text.policies.applies, share: 1.6, wide: true, cell: ({ project, labels }) => <>{project || (!labels && text.policies.all)} <Labels labels={labels} /></> },
   { id: "vms", name: text.backups.parts.vms, number: true, share: 0.5, wide: true, sortKey: ({ vms = 0 }) => Number(vms), cell: ({ vms }) => count(vms) },
   { id: "target", name: t.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled([store || (replica ? text.replicas.one : text.snapshots.title).toLowerCase(), copyTo]) },
-  { id: "schedule", name: t.schedule, share: 1.6, wide: true, cell: ({ everySeconds, hours }) => titled([t.everyShort(interval(everySeconds)), hours]) },
+  { id: "schedule", name: t.schedule, share: 1.6, wide: true, cell: ({ paused, everySeconds, hours }) => titled([paused && t.paused, t.everyShort(interval(everySeconds)), hours]) },
   { id: "keep", name: t.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled(PERIODS.map((period) => keep[period] && `${keep[period]} ${t.keep[period].toLowerCase()}`)) },
   { id: "tested", name: t.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => (testEverySeconds ? t.everyShort(interval(testEverySeconds)) : store && text.backups.never) },
   {
@@ -47,7 +47,7 @@ export const Policies = ({ setup }: { setup: Setup }) => (
       {setup.stores && setup.policies && (
         <ActionGroup>
           <AdminButton label={t.add} act={() => setPolicy(setup)} />
-          <AdminButton label={text.replicas.addPolicy} act={() => setPolicy(setup, { replica: true, everySeconds: 60 })} />
+          <AdminButton label={text.replicas.addPolicy} act={() => setReplicaPolicy()} />
         </ActionGroup>
       )}
     </header>

@@ -1,5 +1,5 @@
 // The stores for backups, with their sizes and problems.
-import { addStore, checkStore, confirmStore, needsConfirmation, removeStore, scanStore } from "../../act/store";
+import { acceptLoss, addStore, assignBackups, changeStore, checkStore, confirmStore, needsConfirmation, removeStore, scanStore } from "../../act/store";
 import type { Store } from "../../api/schema";
 import { text } from "../../text/more";
 import { AdminButton } from "../../ui/admin-button";
@@ -39,10 +39,11 @@ const COLUMNS: Column<Store>[] = [
   {
     id: "actions",
     name: text.operations.actions,
-    share: 2.6,
+    share: 3.2,
     cell: (row) => (
       <span class="actions">
         {needsConfirmation(row) && <AdminButton label={t.confirm} act={() => confirmStore(row)} />}
+        <AdminButton label={text.vm.change} act={() => changeStore(row)} />
         <AdminButton label={t.check} act={() => checkStore(row)} />
         <AdminButton label={t.scan} act={() => scanStore(row)} />
         <AdminButton label={t.remove} danger act={() => removeStore(row)} />
@@ -50,6 +51,26 @@ const COLUMNS: Column<Store>[] = [
     ),
   },
 ];
+
+/** The backups that a store has lost, and those that belong to no project. */
+function StrayBackups({ store }: { store: Store }) {
+  const { name = "", missingBackups = 0, foreignBackups = {} } = store;
+  const words = text.storeBackups;
+  return (
+    <>
+      {Number(missingBackups) > 0 && (
+        <p class="message below">
+          {words.missing(name, Number(missingBackups))} <AdminButton label={words.accept} danger act={() => acceptLoss(store)} />
+        </p>
+      )}
+      {Object.entries(foreignBackups).map(([project, backups]) => (
+        <p key={project} class="message fine below">
+          {words.foreign(name, Number(backups), project)} <AdminButton label={words.assign(project)} act={() => assignBackups(store, project)} />
+        </p>
+      ))}
+    </>
+  );
+}
 
 /** `stores` is absent while they are read. */
 export const Stores = ({ stores }: { stores?: Store[] }) => (
@@ -67,6 +88,7 @@ export const Stores = ({ stores }: { stores?: Store[] }) => (
         {name}: {reason(problem)}
       </p>
     ))}
+    {stores?.map((store) => <StrayBackups key={store.name} store={store} />)}
     <Command line={novacron("store list")} />
   </section>
 );

@@ -1,18 +1,14 @@
 // One budget of a project or provider: its bar, its figures, and the dialog to change it.
-import { change } from "../../api/call";
 import type { Budget } from "../../api/schema";
 import { hasRole } from "../../api/session";
+import { edit } from "../../edit/dialog";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { ActionDialog } from "../../ui/action-dialog";
 import { AdminButton } from "../../ui/admin-button";
-import { novacron } from "../../ui/command";
-import { openDialog } from "../../ui/dialog";
 import { Facts } from "../../ui/facts";
-import type { FieldSpec } from "../../ui/field";
 import { ActionGroup } from "../../ui/outdated";
 import { money } from "../../ui/units";
-import { lastDay, moneyField, moneyInput, toMicros } from "./money";
+import { lastDay, moneyField } from "./money";
 
 const t = text.budgets;
 
@@ -20,22 +16,19 @@ export const ownerOf = ({ project, provider }: Budget) => project || provider ||
 /** The path of the owner's page, and below `/v1` that of its API resource. */
 export const ownerPath = (budget: Budget) => (budget.project ? urlPath`/projects/${budget.project}` : urlPath`/providers/${budget.provider}`);
 
-export const budgetField = (budget?: Budget): FieldSpec => ({ name: "budget", label: t.field, hint: t.hint, value: moneyInput(budget?.budgetMicros), ...moneyField(t.format) });
-
 export function changeBudget(budget: Budget): void {
-  openDialog(
-    <ActionDialog
-      title={t.title(ownerOf(budget))}
-      verb={text.form.save}
-      fields={[budgetField(budget)]}
-      command={(v) => novacron(budget.project ? "project update" : "provider update", [ownerOf(budget)], { budget: v.budget?.trim() || "none" })}
-      run={(v) => change("PATCH", `/v1${ownerPath(budget)}`, { budget: { budgetMicros: toMicros(v.budget) } })}
-    >
+  edit({
+    kind: budget.project ? "project" : "provider",
+    object: { name: ownerOf(budget), budget },
+    title: t.title(ownerOf(budget)),
+    only: (path) => path === "budget.budgetMicros",
+    adjust: { "budget.budgetMicros": moneyField(t.format) },
+    children: (
       <p>
         {t.taken}: {t.until(money(budget.takenMicros), lastDay(budget.month))}. {t.effect}
       </p>
-    </ActionDialog>,
-  );
+    ),
+  });
 }
 
 /** The button that changes a budget, for the cluster's admins. */

@@ -1,14 +1,14 @@
 // Commitments at providers, with their use and their end.
-import { ApiError, change } from "../../api/call";
+import { change } from "../../api/call";
 import type { Commitment, Provider } from "../../api/schema";
+import type { Codec } from "../../edit/codec";
+import { edit } from "../../edit/dialog";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { AdminButton } from "../../ui/admin-button";
 import { novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
-import type { Values } from "../../ui/draft";
-import type { FieldSpec } from "../../ui/field";
 import { ActionGroup } from "../../ui/outdated";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
@@ -19,38 +19,21 @@ const t = text.commitments;
 
 const nameOf = ({ provider, region, family }: Commitment) => `${provider}/${region}/${family}`;
 const path = (name: string) => `/v1/commitments/${name.split("/").map(encodeURIComponent).join("/")}`;
-const dayOf = (row?: Commitment) => row?.until.slice(0, 10);
 
-const terms = (row?: Commitment): FieldSpec[] => [
-  { name: "vcpus", label: text.columns.cpus, required: true, format: [/^\d{1,9}$/, text.groupFields.noCount], value: String(row?.vcpus ?? "") },
-  { name: "until", label: t.ends, hint: t.endsHint, required: true, placeholder: "YYYY-MM-DD", format: [/^\d{4}-\d\d-\d\d$/, t.dateFormat], value: dayOf(row) },
-];
+const DAY: Codec<string> = { field: { format: [/^\d{4}-\d\d-\d\d$/, t.dateFormat] }, show: (time) => time.slice(0, 10), parse: (day) => `${day.trim()}T00:00:00Z` };
 
-/** An unchanged day keeps its time. */
-const endOf = ({ until }: Values, row?: Commitment) => (until === dayOf(row) ? row?.until : until && `${until.trim()}T00:00:00Z`);
-const command = (name: string, v: Values, row?: Commitment) => novacron("commitment add", [name], { vcpus: v.vcpus, until: endOf(v, row) });
-const save = (name: string, v: Values, row?: Commitment) => change("PUT", path(name), { vcpus: Number(v.vcpus), until: endOf(v, row) });
-
-function add(providers: Provider[], existing: Commitment[]): void {
-  const regions = providers.flatMap(({ name, tariffs = [] }) => tariffs.map(({ region }) => `${name}/${region}`));
-  const name = ({ region, family = "" }: Values) => `${region}/${family.trim()}`;
-  const fields: FieldSpec[] = [
-    { name: "region", label: text.providers.region, kind: "select", options: regions.map((region) => [region, region]), value: regions[0] },
-    { name: "family", label: t.family, hint: t.familyHint, required: true, format: [/^\w[\w.-]*$/, t.familyHint] },
-  ];
-  const run = async (values: Values) => {
-    if (existing.some((row) => nameOf(row) === name(values))) throw ApiError.invalid("family", t.exists);
-    await save(name(values), values);
-  };
-  openDialog(
-    <ActionDialog title={t.add} verb={text.form.save} fields={[...fields, ...terms()]} command={(values) => command(name(values), values)} run={run}>
-      <p>{t.addEffect}</p>
-    </ActionDialog>,
-  );
+function add(providers: Provider[]): void {
+  const regions = [...new Set(providers.flatMap(({ tariffs = [] }) => tariffs.map(({ region = "" }) => region)))];
+  edit({
+    kind: "commitment",
+    title: t.add,
+    adjust: { region: { suggestions: regions }, family: { format: [/^\w[\w.-]*$/, t.familyHint] }, until: { codec: DAY } },
+    initial: { provider: providers[0]?.name ?? "", region: regions[0] ?? "" },
+    children: <p>{t.addEffect}</p>,
+  });
 }
 
-const edit = (row: Commitment) =>
-  openDialog(<ActionDialog title={t.changeTitle(nameOf(row))} verb={text.form.save} fields={terms(row)} command={(v) => command(nameOf(row), v, row)} run={(v) => save(nameOf(row), v, row)} />);
+const changeTerms = (row: Commitment) => edit({ kind: "commitment", object: row, title: t.changeTitle(nameOf(row)), adjust: { until: { codec: DAY } } });
 
 const remove = (name: string) =>
   openDialog(
@@ -70,7 +53,7 @@ const COLUMNS: Column<Commitment>[] = [
     cell: (row) => (
       <>
         <AdminButton danger label={text.prices.remove} act={() => remove(nameOf(row))} />
-        <AdminButton label={text.vm.change} act={() => edit(row)} />
+        <AdminButton label={text.vm.change} act={() => changeTerms(row)} />
       </>
     ),
   },
@@ -84,7 +67,7 @@ export function Commitments({ providers }: { providers: Provider[] }) {
       <header>
         <h2>{t.title}</h2>
         <ActionGroup>
-          <AdminButton label={t.add} act={() => add(providers, rows)} />
+          <AdminButton label={t.add} act={() => add(providers)} />
         </ActionGroup>
       </header>
       <p class="hint">{t.what}</p>

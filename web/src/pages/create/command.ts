@@ -2,9 +2,9 @@
 import { inProject } from "../../ui/command";
 import type { Values } from "../../ui/draft";
 import { nicText, toNics } from "./nics";
-import { words } from "./pairs";
+import { fromLines, toPairs, words } from "./pairs";
 
-const lines = (typed = "") => typed.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
+const lines = (typed?: string) => toPairs(fromLines(typed));
 const unless = (defaultValue: string, value = "") => (value === defaultValue ? "" : value);
 
 /** The CLI has the same `defaults` as the form. */
@@ -21,7 +21,7 @@ export const createOptions = (v: Values, defaults: Values) => ({
   os: unless(defaults.os ?? "", v.os),
   firmware: unless(defaults.firmware ?? "", v.firmware),
   "disk-bus": unless("virtio", v.diskBus),
-  tpm: v.tpm !== defaults.tpm && (v.tpm === "true" || "false"),
+  [`tpm=${v.tpm === "true"}`]: v.tpm !== defaults.tpm,
   "hardware-version": unless(defaults.hardwareVersion ?? "", v.hardwareVersion),
   cpu: v.cpu === defaults.cpu ? undefined : v.cpu || null,
   device: words(v.devices),

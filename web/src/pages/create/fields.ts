@@ -47,11 +47,16 @@ export function defaultValues(defaults: VmDefaults, typed: Values, images: Image
 const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, string] => [name, name]);
 const any: [string, string] = ["", text.create.any];
 
-/** Returns the form's fields in their groups. The dialog to change a VM uses them too. */
+/** The hint, suggestions and format of a field with NICs. */
+export function networkChoices({ hosts = [], networks = [], bridges = [] }: FormOptions): Partial<FieldSpec> {
+  const names = [...new Set(["nat", ...networks.map(({ name }) => name)])];
+  const allBridges = [...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort();
+  return { hint: f.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions: [...names, ...allBridges.map((bridge) => `bridge:${bridge}`)], format: NICS };
+}
+
+/** Returns the form's fields in their groups. */
 export function groups({ projects = [], images = [], hosts = [], providers = [], networks = [], bridges = [], initial = {} }: FormOptions): Group[] {
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
-  const names = [...new Set(["nat", ...networks.map(({ name }) => name)])];
-  const suggestions = [...names, ...[...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
   const isos = named(images.filter(isIso));
   const disks = named(images.filter((image) => !isIso(image)));
   if (isos.length) disks.push([EMPTY_IMAGE, text.devices.emptyDisk]);
@@ -76,12 +81,12 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
       id: "more",
       title: text.create.more,
       fields: [
-        { name: "network", label: f.network, hint: f.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions, format: NICS, value: initial.network, path: "nics" },
+        { name: "network", label: f.network, ...networkChoices({ hosts, networks, bridges }), value: initial.network, path: "nics" },
         { name: "publish", label: f.publish, hint: f.publishHint },
-        { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
+        { name: "disks", label: f.disks, kind: "sizes", hint: f.disksHint, placeholder: "100G" },
         { name: "encrypt", label: f.encrypt, kind: "check", path: "spec.encrypt" },
         ...hardwareFields(initial),
-        { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
+        { name: "labels", label: f.labels, kind: "pairs", hint: f.labelsHint, path: "spec.labels" },
         { name: "description", label: text.notes.title, kind: "prose" },
         { name: "userData", label: f.userData, kind: "area", hint: f.userDataHint },
         { name: "protected", label: f.protected, kind: "check", path: "deletionProtection" },
@@ -106,10 +111,10 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
         { name: "latency", label: f.latency, kind: "area", hint: f.latencyHint, format: MILLISECONDS, path: "latencyMs" },
         { name: "pool", label: f.pool, kind: "select", options: [["", f.noPool], ...pools.map((pool): [string, string] => [pool, pool])] },
         { name: "host", label: f.host, kind: "select", options: [any, ...named(hosts)], path: "spec.host" },
-        { name: "hostLabels", label: f.hostLabels, kind: "area", hint: f.labelsHint },
-        { name: "near", label: f.near, kind: "area", hint: f.labelsHint },
-        { name: "apartFrom", label: f.apartFrom, kind: "area", hint: f.labelsHint },
-        { name: "preferApartFrom", label: f.preferApartFrom, kind: "area", hint: f.labelsHint },
+        { name: "hostLabels", label: f.hostLabels, kind: "pairs", hint: f.labelsHint },
+        { name: "near", label: f.near, kind: "pairs", hint: f.labelsHint },
+        { name: "apartFrom", label: f.apartFrom, kind: "pairs", hint: f.labelsHint },
+        { name: "preferApartFrom", label: f.preferApartFrom, kind: "pairs", hint: f.labelsHint },
         { name: "domain", label: f.domain, hint: f.domainHint },
         { name: "scoring", label: f.scoring, kind: "select", options: text.create.scorings, value: "spread" },
       ],

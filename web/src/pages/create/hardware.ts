@@ -4,12 +4,14 @@ import { text } from "../../text";
 import type { Values } from "../../ui/draft";
 import type { FieldSpec } from "../../ui/field";
 import { deviceFields } from "../vm/devices";
-import { NUMBER_PAIRS, fromNumberPairs, toLines } from "./pairs";
+import { NUMBER_PAIRS, fromNumberPairs } from "./pairs";
 
 const t = text.devices;
 
 /** The image of a VM whose root disk begins empty. */
 export const EMPTY_IMAGE = "empty";
+
+export const CPU_MODELS = ["baseline", "host", "x86-64-v2-aes", "x86-64-v3-aes"];
 
 export const isIso = ({ files }: Image) => files?.[0]?.part === "iso";
 
@@ -25,18 +27,11 @@ export const hardwareFields = (initial: Values): FieldSpec[] => [
   { name: "os", label: t.os, kind: "select", options: t.systems, value: initial.os },
   ...deviceFields().map((field) => ({ ...field, value: initial[field.name] ?? field.value })),
   { name: "hardwareVersion", label: t.version, kind: "select", options: t.versions, value: initial.hardwareVersion },
-  { name: "cpu", label: t.model, suggestions: ["baseline", "host", "x86-64-v2-aes", "x86-64-v3-aes"], value: initial.cpu, path: "spec.cpu" },
+  { name: "cpu", label: t.model, suggestions: CPU_MODELS, value: initial.cpu, path: "spec.cpu" },
   { name: "devices", label: t.passed, hint: t.passedHint, format: [NUMBER_PAIRS, t.noCounts] },
 ];
 
-export const hardwareValues = ({ os, hardwareVersion, cpu, devices }: Partial<VmSpec>): Values => ({
-  os: os || "linux",
-  hardwareVersion: String(hardwareVersion || 1),
-  cpu: cpu ?? "",
-  devices: toLines(devices).replaceAll("\n", " "),
-});
-
-/** Converts those values to their part of a spec. It omits defaults, because an older node refuses the fields. */
+/** Converts the values of these fields to their part of a spec. It omits defaults, because an older node refuses the fields. */
 export const toHardware = ({ os, hardwareVersion, cpu, devices }: Values): Partial<VmSpec> => ({
   os: os === "windows" ? os : undefined,
   hardwareVersion: hardwareVersion === "2" ? 2 : undefined,

@@ -8,7 +8,7 @@ import { useNetworks } from "../networks/data";
 import type { FormOptions } from "./fields";
 
 /** Returns the images available to a project. Its own come last in the list, and so override shared ones of the same name. */
-const ofProject = (images: Image[], project: string) => [...new Map(images.filter((image) => !image.project || image.project === project).map((image) => [image.name, image])).values()];
+const ofProject = (images: Image[], project: string) => [...new Map(images.filter((image) => !image.retired && (!image.project || image.project === project)).map((image) => [image.name, image])).values()];
 
 export function useFormOptions(project: string): FormOptions {
   const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000", { kinds: ["image"] }).value?.images;

@@ -1,7 +1,7 @@
 // The form for a new VM or VM group, with a preview of its placement.
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { change } from "../../api/call";
+import { Declined, change } from "../../api/call";
 import type { Image, ListProjectsResponse, VmDefaults } from "../../api/schema";
 import { session } from "../../api/session";
 import { navigate, urlPath, useQuery } from "../../nav/route";
@@ -107,7 +107,7 @@ export function CreateForm({ of, children }: { of: Creation; children?: Componen
       sshKeys.set(values.sshKeys ?? "");
       navigate(urlPath`/${of.list}/${values.project}/${values.name}`);
     } catch (reason) {
-      setSubmitError(reason);
+      setSubmitError(reason instanceof Declined ? undefined : reason);
       setBusy(false);
     }
   };

@@ -34,7 +34,7 @@ export function usePlan(values: Values): Plan {
     if (!values.image) return setPlan({});
     const end = new AbortController();
     const timer = setTimeout(() => {
-      post<PlanVmsResponse>("/v1/vms:plan", { vms: [{ name: values.name || "new", project: values.project, spec: toSpec(values) }] }, end.signal).then(
+      post<PlanVmsResponse>("/v1/vms:plan", { vms: [{ name: values.name || "new", project: values.project, spec: toSpec(values) }], omitSecrets: true }, end.signal).then(
         ({ vms }) => setPlan(toPlan(vms?.[0])),
         (error: unknown) => end.signal.aborted || setPlan({ error }),
       );

@@ -2,12 +2,11 @@
 import type { Change, Event, Host, Vm } from "../../api/schema";
 import { text } from "../../text/more";
 import type { Values } from "../../ui/draft";
-import type { FieldSpec } from "../../ui/field";
-import { displayValue } from "../../ui/merge";
+import { type FieldSpec, displayValue } from "../../ui/field";
 import { mib, toMib } from "../../ui/units";
 import { toLines } from "../create/pairs";
 import { kindName } from "../operations/line";
-import { fieldsOf } from "../vm/change";
+import { fieldsOfSpec } from "../vm/change";
 
 const t = text.history;
 /** Most entries for an event. One log entry can change thousands of objects. */
@@ -39,15 +38,16 @@ const edited = (rows: [label: string, before?: string, after?: string][]) => row
 
 function vmDifferences(before: Vm, after: Vm): Pick<Entry, "differences" | "undo"> {
   const [a, b] = [before.spec, after.spec];
-  const now = JSON.stringify(a) === JSON.stringify(b) ? [] : fieldsOf(b);
-  const pairs = now.length ? fieldsOf(a).flatMap((old, index) => (now[index] && old.value !== now[index].value ? [[old, now[index]] as const] : [])) : [];
+  const comparable = (spec: Vm["spec"]) => fieldsOfSpec(spec).filter(({ kind }) => kind !== "prose" && kind !== "secret" && kind !== "file");
+  const now = JSON.stringify(a) === JSON.stringify(b) ? [] : comparable(b);
+  const pairs = (now.length ? comparable(a) : []).flatMap((old) => now.filter(({ name, value }) => name === old.name && value !== old.value).map((field) => [old, field] as const));
   const f = text.create.fields;
   const differences = [
     ...differing([[text.columns.name, before.name, after.name], [f.image, a.image, b.image], [f.pool, a.pool, b.pool], [text.vmSchedule.label, before.schedule?.times, after.schedule?.times], ...pairs.map(([old, field]): [string, string, string] => [old.label, shown(old), shown(field)])]),
-    ...edited([[text.notes.title, a.description, b.description], [f.userData, a.userData, b.userData]]),
+    ...edited([[text.notes.title, a.description, b.description]]),
   ];
-  // A root disk cannot shrink.
-  const reversible = pairs.filter(([{ name }]) => name !== "rootDisk");
+  // Disks cannot shrink.
+  const reversible = pairs.filter(([{ name }]) => name !== "rootDiskMib" && name !== "disks");
   return { differences, undo: reversible.length ? Object.fromEntries(reversible.map(([{ name, value = "" }]) => [name, value])) : undefined };
 }
 

@@ -2,6 +2,7 @@
 import { changeGroup, deleteGroup, newTemplate, setCount, togglePause } from "../../act/group";
 import type { VmGroup } from "../../api/schema";
 import { hasRole } from "../../api/session";
+import { type FormSpec, fieldsOf, formOf } from "../../edit/form";
 import type { PageProps } from "../../nav/pages";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
@@ -9,7 +10,6 @@ import { Command } from "../../ui/command";
 import { placeholderText } from "../../ui/errors";
 import { Facts } from "../../ui/facts";
 import { useFetch } from "../../ui/fetch";
-import type { Group } from "../../ui/groups";
 import { Heading } from "../../ui/heading";
 import { State } from "../../ui/state";
 import { Tabs } from "../../ui/tabs";
@@ -18,7 +18,7 @@ import { perMonth } from "../../ui/units";
 import { button } from "../backups/tasks";
 import { shown } from "../events/entries";
 import { ICONS, LIVE, groupCommand, groupPage, groupPath } from "./data";
-import { flat, ruleGroups, templateGroups } from "./fields";
+import { rulesForm, templateForm } from "./fields";
 import { Members } from "./members";
 import { Problems } from "./problems";
 import { Activities, Summary } from "./summary";
@@ -64,20 +64,26 @@ const Actions = ({ group }: { group: VmGroup }) => (
   </>
 );
 
-/** The fields that have a value. User data may hold secrets, so only its presence is shown. */
-const factsOf = (groups: Group[]) => flat(groups).filter(({ value }) => value).map((field): [string, string] => [field.label, field.name === "userData" ? text.vm.yes : shown(field)]);
+/** The fields that have a value. Of secrets, only their presence is shown. */
+function factsOf(spec: FormSpec): [string, string][] {
+  return fieldsOf(formOf(spec)).flatMap((field): [string, string][] => {
+    const isSecret = field.kind === "file" || field.kind === "secret";
+    if (isSecret) return field.value || field.placeholder ? [[field.label, text.vm.yes]] : [];
+    return field.value ? [[field.label, shown(field)]] : [];
+  });
+}
 
 function Template({ group }: { group: VmGroup }) {
   return (
     <div class="two">
       <section>
         <h2>{`${t.parts.template}, ${t.version(group.templateVersion ?? 0)}`}</h2>
-        <Facts of={factsOf(templateGroups(group.spec.template))} />
+        <Facts of={factsOf(templateForm(group))} />
         <Command line={groupCommand("get", group)} />
       </section>
       <section>
         <h2>{t.rules}</h2>
-        <Facts of={[...factsOf(ruleGroups(group.spec)), [text.vm.dnsName, group.dnsName]]} />
+        <Facts of={[...factsOf(rulesForm(group)), [text.vm.dnsName, group.dnsName]]} />
       </section>
     </div>
   );

@@ -1,14 +1,16 @@
-// The form fields of a VM group: its rules, and its template, which has the fields of a VM.
-import type { VmGroupSpec, VmSpec } from "../../api/schema";
+// The forms of a VM group: its rules, and its template, which has the fields of a VM.
+import type { VmGroup, VmGroupSpec, VmSpec } from "../../api/schema";
+import { FILE, LINES } from "../../edit/codec";
+import { type Adjustment, type Control, type FormSpec, formOf } from "../../edit/form";
 import { text } from "../../text/more";
 import type { Values } from "../../ui/draft";
 import type { FieldSpec } from "../../ui/field";
 import type { Group } from "../../ui/groups";
-import { durationInput, toMs } from "../../ui/time";
-import { sizeInput } from "../../ui/units";
-import { type FormOptions, groups, toSpec } from "../create/fields";
+import { toMs } from "../../ui/time";
+import type { FormOptions } from "../create/fields";
+import { isIso } from "../create/hardware";
 import { words } from "../create/pairs";
-import { changed, updateOptions, valuesOf } from "../vm/change";
+import { specFields } from "../vm/change";
 
 const t = text.groupFields;
 
@@ -16,35 +18,29 @@ export const COUNT: Pick<FieldSpec, "kind" | "format"> = { kind: "number", forma
 /** A time needs its unit, because a plain number would be read as milliseconds. */
 export const DURATION: Pick<FieldSpec, "format"> = { format: [/^\d{1,4}[smhd]$/, text.backupPolicies.noInterval] };
 
-const secondsInput = (seconds?: number) => (seconds === undefined ? "" : seconds ? durationInput(1000 * seconds) : "0s");
 const toSeconds = (typed = "") => (typed.trim() ? toMs(typed) / 1000 : undefined);
 const lines = (typed = "") => typed.split("\n").map((line) => line.trim()).filter(Boolean);
 const targetOf = ({ follows, target = "" }: Values) => follows && `${follows}=${target.trim()}`;
 
-export const flat = (all: Group[]) => all.flatMap(({ fields }) => fields);
+const TARGET: Control<string> = {
+  fields(value) {
+    const [follows, target] = value?.split("=") ?? [];
+    return [
+      { name: "follows", label: text.groups.follows, kind: "select", options: t.targets, value: follows },
+      { name: "target", label: t.target, kind: "price", hint: t.targetHint, value: target },
+    ];
+  },
+  read: (values) => targetOf(values) || undefined,
+};
 
-/** The fields of everything that can change without replacing VMs. */
-export function ruleGroups(spec: Partial<VmGroupSpec>): Group[] {
-  const [follows, target] = spec.target?.split("=") ?? [];
-  const size: FieldSpec[] = [
-    { name: "min", label: t.min, ...COUNT, required: true, value: String(spec.min ?? 0) },
-    { name: "max", label: t.max, ...COUNT, required: true, value: String(spec.max ?? 0) },
-    { name: "notSpot", label: t.notSpot, ...COUNT, hint: t.notSpotHint, placeholder: "0", value: String(spec.notSpot ?? "") },
-    { name: "follows", label: text.groups.follows, kind: "select", options: t.targets, value: follows },
-    { name: "target", label: t.target, kind: "price", hint: t.targetHint, value: target },
-  ];
-  const schedule: FieldSpec[] = [
-    { name: "schedule", label: t.counts, kind: "area", hint: t.countsHint, value: spec.schedule?.join("\n") },
-    { name: "timeZone", label: text.backupPolicies.timeZone, placeholder: "UTC", value: spec.timeZone },
-  ];
-  const traffic: FieldSpec[] = [
-    { name: "healthCheck", label: t.healthCheck, hint: t.healthCheckHint, value: spec.healthCheck },
-    { name: "graceSeconds", label: t.grace, ...DURATION, value: secondsInput(spec.graceSeconds) },
-    { name: "publish", label: text.create.fields.publish, hint: t.publishHint, value: spec.template?.publish?.join(" ") },
-    { name: "drainSeconds", label: t.drain, ...DURATION, hint: t.drainHint, value: secondsInput(spec.drainSeconds) },
-  ];
-  return [{ id: "size", title: "", fields: size }, { id: "schedule", title: t.schedule, fields: schedule }, { id: "traffic", title: t.traffic, fields: traffic }];
-}
+/** Published ports belong to the group, although they are in its template. */
+const isRule = (path: string) => path === "template.publish" || !path.startsWith("template.");
+
+/** The form for everything that can change without replacing VMs. */
+export const rulesForm = (group: object): FormSpec => ({ kind: "vm-group", object: group, only: isRule, adjust: { min: { placeholder: "0" }, target: { control: TARGET }, schedule: { codec: LINES } } });
+
+/** The same fields for a new group, under the names that `toGroupSpec` reads. */
+export const ruleGroups = (spec: Partial<VmGroupSpec>) => mapFields(formOf(rulesForm({ spec })).groups.map((group) => ({ ...group, id: `rules-${group.id}` })), ({ name }) => ({ name: name.replace("template.", "") }));
 
 export const toGroupSpec = (template: VmSpec, v: Values): VmGroupSpec => ({
   template: { ...template, publish: words(v.publish) },
@@ -60,7 +56,7 @@ export const toGroupSpec = (template: VmSpec, v: Values): VmGroupSpec => ({
 });
 
 const allRuleOptions = (v: Values): Record<string, string | string[] | undefined> => ({
-  min: v.min,
+  min: v.min || "0",
   max: v.max,
   "not-spot": v.notSpot || "0",
   target: targetOf(v) || "none",
@@ -72,9 +68,9 @@ const allRuleOptions = (v: Values): Record<string, string | string[] | undefined
   drain: v.drainSeconds,
 });
 
-/** The CLI's options for the rules that differ from `before`. */
-export function ruleOptions(values: Values, before: Values = {}) {
-  const old = allRuleOptions(before);
+/** The CLI's options for the rules of a new group that are not empty. */
+export function ruleOptions(values: Values) {
+  const old: ReturnType<typeof allRuleOptions> = { ...allRuleOptions({}), min: undefined };
   return Object.fromEntries(Object.entries(allRuleOptions(values)).filter(([option, value]) => String(value) !== String(old[option])));
 }
 
@@ -85,41 +81,23 @@ export const mapFields = (all: Group[], map: (field: FieldSpec) => Partial<Field
 export const forTemplate = (vmGroups: Group[]) =>
   mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path, hint }) => ({ path: path?.replace("spec.", "template."), hint: name === "network" ? t.networkHint : hint }));
 
-const templateValues = (spec: VmSpec): Values => ({
-  ...valuesOf(spec),
-  image: spec.image ?? "",
-  // Without a value, the cluster chooses.
-  failover: spec.failover ?? "",
-  pool: spec.pool ?? "",
-  disks: spec.disks?.map(({ sizeMib }) => sizeInput(sizeMib)).join(" ") ?? "",
-  userData: spec.userData ?? "",
-});
+/** A group's VMs cannot expire or be protected from it. A field for text could not show binary user data. */
+const NOT_IN_TEMPLATE = ["template.until", "template.deletionProtection", "template.userDataBytes"];
 
-/** The fields of an existing template. Its SSH keys are part of its user data. */
-export function templateGroups(spec: VmSpec, options: FormOptions = {}): Group[] {
-  const values = templateValues(spec);
-  const fields = without(forTemplate(groups(options)), ["name", "project", "cdrom", "sshKeys", "description"]);
-  const chosenByCluster = ({ name, options = [] }: FieldSpec): Partial<FieldSpec> => (name === "failover" && !spec.failover ? { options: [["", t.usualFailover], ...options] } : {});
-  return mapFields(fields, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
-}
+export function templateForm(group: Pick<VmGroup, "spec">, options: FormOptions = {}): FormSpec {
+  const { images = [], hosts = [] } = options;
+  const choices = (names: string[]) => [...new Set(names)].map((name): [string, string] => [name, name]);
+  const shared = specFields(options);
 
-/** Merges the form into a template, and keeps what the form lacks. */
-export function toTemplate(spec: VmSpec, values: Values): VmSpec {
-  const before = templateValues(spec);
-  const { image, pool, disks, userData, failover } = toSpec(values);
-  return { ...spec, ...changed(spec, { ...before, ...values }), failover: values.failover ? failover : spec.failover, image, pool, userData, disks: values.disks === before.disks ? spec.disks : disks };
-}
-
-/** The CLI's options for the differences between a template and the form. */
-export function templateOptions(spec: VmSpec, values: Values) {
-  const before = templateValues(spec);
-  const ifChanged = <T>(name: string, option: T) => (values[name] === before[name] ? undefined : option);
-  return {
-    image: ifChanged("image", values.image),
-    pool: ifChanged("pool", values.pool || null),
-    disk: ifChanged("disks", words(values.disks)),
-    "user-data": ifChanged("userData", "user-data.yaml"),
-    ...updateOptions(spec, { ...before, ...values }),
-    failover: ifChanged("failover", values.failover),
+  const fields: Record<string, Adjustment> = {
+    ...shared,
+    nics: { ...shared.nics, hint: t.networkHint },
+    image: { options: choices(images.filter((image) => !isIso(image)).map(({ name }) => name)) },
+    pool: { options: [["", text.create.fields.noPool], ...choices(hosts.flatMap((host) => host.pools ?? []))] },
+    failover: { options: [["", t.usualFailover], ...text.create.failovers] },
+    userData: { codec: FILE },
+    networkConfig: { codec: FILE },
   };
+  const adjust = Object.fromEntries(Object.entries(fields).map(([path, field]) => [`template.${path}`, field]));
+  return { kind: "vm-group", object: group, only: (path) => !isRule(path) && !NOT_IN_TEMPLATE.includes(path), adjust };
 }

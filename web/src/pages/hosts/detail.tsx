@@ -22,6 +22,7 @@ import { State } from "../../ui/state";
 import { Table } from "../../ui/table";
 import { decimal, mib } from "../../ui/units";
 import { DEFAULT_COLUMNS, columnsOf } from "../vms/columns";
+import { Devices } from "./devices";
 import { Link } from "./link";
 import { Unmanaged } from "./unmanaged";
 import { hostState, isAwake, isZone } from "./load";
@@ -84,6 +85,7 @@ export function HostPage({ names: [name = ""] }: PageProps) {
         <h2>{text.pages.vms}</h2>
         <Table name={text.pages.vms ?? ""} columns={COLUMNS} menu={hasVmMenu() ? openVmMenu : undefined} rows={guests} id={({ id = "" }) => id} order="name" empty={<p>{t.empty}</p>} />
       </section>
+      {!isZone(host) && <Devices host={host} />}
       {host.status !== "asleep" && <Unmanaged host={host} />}
     </>
   );

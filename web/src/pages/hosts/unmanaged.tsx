@@ -3,13 +3,14 @@ import { send } from "../../api/call";
 import type { Host, ListForeignVmsResponse, ListOrphansResponse, Orphan } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { urlPath } from "../../nav/route";
-import { text } from "../../text";
+import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { State } from "../../ui/state";
 import { bytes } from "../../ui/units";
+import { adopt } from "./adopt";
 
 const t = text.hosts;
 
@@ -37,7 +38,8 @@ export function Unmanaged({ host }: { host: Host }) {
   const reached = host.status === "ready" ? host.name : undefined;
   const { value, refetch } = useFetch<ListOrphansResponse>(reached && urlPath`/v1/hosts/${reached}/orphans`);
   const orphans = value?.orphans ?? [];
-  const foreign = useFetch<ListForeignVmsResponse>(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : undefined).value?.vms ?? [];
+  const found = useFetch<ListForeignVmsResponse>(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : undefined);
+  const foreign = found.value?.vms ?? [];
   return (
     <>
       {orphans.length > 0 && (
@@ -76,11 +78,18 @@ export function Unmanaged({ host }: { host: Host }) {
                   <td>
                     <State state={vm.running ? "running" : "stopped"} />
                   </td>
+                  <td>
+                    {hasRole("operator", "cluster") && (
+                      <button type="button" class="small" onClick={() => adopt({ host: host.name, vm, done: found.refetch })}>
+                        {text.adoption.verb}
+                      </button>
+                    )}
+                  </td>
                 </tr>
               ))}
             </tbody>
           </table>
-          <Command line={`${novacron("vm adopt", [host.name, foreign[0]?.name])} --dry-run`} />
+          <Command line={novacron("host foreign", [host.name])} />
         </section>
       )}
     </>

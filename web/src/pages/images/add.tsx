@@ -1,6 +1,6 @@
 // Adds an image by uploading a local disk or ISO file. Only the CLI can also download, unpack and convert disks.
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { change, post } from "../../api/call";
+import { change, dryRun } from "../../api/call";
 import { isIsoFile, uploadDisk } from "../../api/upload";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
@@ -26,10 +26,10 @@ export function AddImage() {
         { name: "project", label: text.columns.project, hint: t.projectHint },
         { name: "os", label: text.devices.os, kind: "select", options: text.devices.systems, value: "linux" },
       ]}
-      command={({ name, project, os }) => novacron("image create", [name], { ...(disk ? { [isIsoFile(disk) ? "iso" : "disk"]: disk.name, os: os === "windows" && os } : { from: "debian:13" }), project })}
+      command={({ name, project, os }) => novacron("image create", [name], { ...(disk && { [isIsoFile(disk) ? "iso" : "disk"]: disk.name }), os: os === "windows" && os, project })}
       run={async ({ name, project, os }) => {
         // Validate the name before uploading.
-        await post("/v1/images", { name, project, mutation: { validateOnly: true } });
+        await dryRun({ method: "POST", path: "/v1/images", body: { name, project } });
         const uploaded = disk && (await uploadDisk(disk, setSent, end.current.signal));
         await change("POST", "/v1/images", { name, project, os: os === "windows" ? os : undefined, origin: disk?.name ?? t.empty, ...uploaded });
       }}

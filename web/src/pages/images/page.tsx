@@ -34,8 +34,16 @@ function remove({ id, name, project }: Image): void {
   );
 }
 
+function retire({ id, name, project }: Image): void {
+  openDialog(
+    <ActionDialog title={t.retireTitle(name)} verb={t.retire} danger confirm={name} command={() => novacron("image retire", [name], { project })} run={() => change("DELETE", urlPath`/v1/images/${id}?retire=true`)}>
+      <p>{t.retireEffect}</p>
+    </ActionDialog>,
+  );
+}
+
 const COLUMNS: Column<Image>[] = [
-  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name, retired }) => <>{name} {retired && <small>{t.retired}</small>}</> },
   { id: "project", name: c.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.all },
   { id: "size", name: t.size, number: true, share: 0.8, sortKey: ({ diskMib = 0 }) => diskMib, cell: ({ diskMib }) => (diskMib ? mib(diskMib) : "–") },
   { id: "vms", name: text.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`image:${name}`)}`}>{vms}</a> },
@@ -46,9 +54,10 @@ const COLUMNS: Column<Image>[] = [
     name: text.operations.actions,
     share: 0.9,
     cell: (image) =>
-      hasRole("operator", image.project ? "anywhere" : "cluster") && (
-        <button type="button" class="small danger-text" disabled={Boolean(image.vms)} title={image.vms ? t.inUse : undefined} onClick={() => remove(image)}>
-          {text.form.delete}
+      hasRole("operator", image.project ? "anywhere" : "cluster") &&
+      !(image.retired && image.vms) && (
+        <button type="button" class="small danger-text" onClick={() => (image.vms ? retire(image) : remove(image))}>
+          {image.vms ? t.retire : text.form.delete}
         </button>
       ),
   },

@@ -14,7 +14,7 @@ import { type Column, Table } from "../../ui/table";
 import { count } from "../../ui/units";
 import { matchesFilter, parse } from "../vms/filter";
 import { keyOf } from "../vms/matching";
-import { useAddresses, usePools, useProjects } from "./data";
+import { useAddresses, usePools } from "./data";
 import { Head } from "./head";
 
 const t = text.addresses;
@@ -46,12 +46,13 @@ const COLUMNS: Column<Address>[] = [
 ];
 
 export function Addresses() {
-  const [all, pools, projects] = [useAddresses(), usePools(), useProjects()];
+  const all = useAddresses();
+  const pools = usePools();
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name, ip, vm, project, pool }) => matchesFilter(parts, { words: [name, ip, vm, project, pool].join(" "), fields: { project, name, pool, vm } }));
   const selected = selector(parts, NAMES, all ?? [], rows);
-  const actions = hasRole("operator") && projects && pools && (
-    <button type="button" class="main" data-key="c" disabled={!pools.length} title={pools.length ? undefined : t.needsPool} onClick={() => createAddress(projects, pools)}>
+  const actions = hasRole("operator") && pools && (
+    <button type="button" class="main" data-key="c" disabled={!pools.length} title={pools.length ? undefined : t.needsPool} onClick={() => createAddress()}>
       {t.add}
     </button>
   );
@@ -71,7 +72,7 @@ export function Addresses() {
 const toNumber = (ipv4: string) => ipv4.split(".").reduce((sum, byte) => sum * 256 + Number(byte), 0);
 const quotaLabels = ({ quotas = {} }: AddressPool) => Object.fromEntries(Object.entries(quotas).map(([project, quota]) => [project, String(quota)]));
 
-const poolColumns = (pools: AddressPool[]): Column<AddressPool>[] => [
+const POOL_COLUMNS: Column<AddressPool>[] = [
   { id: "name", name: c.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
   { id: "range", name: t.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t.rangeOf(first, last) },
   { id: "used", name: t.used, share: 0.6, number: true, wide: true, cell: ({ used, first, last }) => text.overview.of(count(used), count(toNumber(last) - toNumber(first) + 1)) },
@@ -82,7 +83,7 @@ const poolColumns = (pools: AddressPool[]): Column<AddressPool>[] => [
     cell: (pool) =>
       hasRole("admin", "cluster") && (
         <span class="actions">
-          <button type="button" class="small" onClick={() => setPool(pools, pool)}>
+          <button type="button" class="small" onClick={() => setPool(pool)}>
             {text.vm.change}
           </button>
           <button type="button" class="small danger-text" disabled={Boolean(pool.used)} title={pool.used ? t.poolInUse : undefined} onClick={() => deletePool(pool)}>
@@ -98,10 +99,10 @@ const Pools = ({ pools }: { pools: AddressPool[] }) => (
     <header>
       <h2>{t.pools}</h2>
       <ActionGroup>
-        <AdminButton label={t.addPool} act={() => setPool(pools)} />
+        <AdminButton label={t.addPool} act={() => setPool()} />
       </ActionGroup>
     </header>
-    <Table secondary name={t.pools} columns={poolColumns(pools)} rows={pools} id={({ name }) => name} order="name" empty={<p>{t.noPools}</p>} />
+    <Table secondary name={t.pools} columns={POOL_COLUMNS} rows={pools} id={({ name }) => name} order="name" empty={<p>{t.noPools}</p>} />
     <Command line={novacron("address pool list")} />
   </section>
 );

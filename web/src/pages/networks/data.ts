@@ -4,6 +4,7 @@ import { hasGrant } from "../../api/session";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { listPath, useList } from "../backups/data";
+import { toPairs } from "../create/pairs";
 
 // The lists name VMs, which change without an event of the network, firewall or address.
 export const useNetworks = (project = "-") => useList<Network>(hasGrant() ? undefined : listPath(project, "networks"), "networks", ["network", "vm"]);
@@ -20,14 +21,11 @@ export const namedIn = (tab: "firewalls" | "addresses", project = "", name = "")
 /** A network's name as it is written in `project`: with its own project only if that is another one. */
 export const nameIn = (project: string, other: NetworkName) => (other.project === project ? other.name : `${other.project}/${other.name}`);
 
-/** Labels as `KEY=VALUE`. */
-export const pairs = (labels: Record<string, string> = {}) => Object.entries(labels).map((pair) => pair.join("="));
-
 /** Whether the labels select this VM for a firewall of the project. Only VMs on networks that span hosts count. */
 export const selects = (project: string | undefined, labels: Record<string, string> = {}, vm: Vm) =>
   vm.project === project && Boolean(vm.nicAddresses) && Object.entries(labels).every(([key, value]) => vm.spec.labels?.[key] === value);
 
-export const ruleText = ({ to, ports = [], from, fromPrefixes = [] }: FirewallSpec) => text.firewalls.rule(pairs(to), ports, from && pairs(from.labels), fromPrefixes);
+export const ruleText = ({ to, ports = [], from, fromPrefixes = [] }: FirewallSpec) => text.firewalls.rule(toPairs(to), ports, from && toPairs(from.labels), fromPrefixes);
 
 /** The names of the VMs on networks that span hosts, in one project or in all. */
 export const connectedNames = (vms: Vm[], project?: string) => [...new Set(vms.filter((vm) => vm.nicAddresses && (!project || vm.project === project)).map(({ name }) => name))].sort();

@@ -1,6 +1,6 @@
 // All firewalls, and the VMs that none of them protects.
 import { useMemo } from "preact/hooks";
-import { createFirewall } from "../../act/firewall";
+import { setFirewall } from "../../act/firewall";
 import type { Firewall, Vm } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
@@ -13,7 +13,7 @@ import { Filter } from "../../ui/filter";
 import { selector } from "../../ui/selector";
 import { type Term, matchesFilter, parse } from "../vms/filter";
 import { matching } from "../vms/matching";
-import { ruleText, selects, useFirewalls, useProjects } from "./data";
+import { ruleText, selects, useFirewalls } from "./data";
 import { Head } from "./head";
 import { Members, membersOf } from "./members";
 import { Rules } from "./rules";
@@ -26,12 +26,13 @@ function matches(parts: Term[], { name, project, spec, protectedVms, sourceVms }
 }
 
 export function Firewalls() {
-  const [all, projects, filter] = [useFirewalls(), useProjects(), useQuery("q")];
+  const all = useFirewalls();
+  const filter = useQuery("q");
   const parts = useMemo(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
   const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
-  const actions = hasRole("operator") && projects && (
-    <button type="button" class="main" data-key="c" onClick={() => createFirewall(projects)}>
+  const actions = hasRole("operator") && (
+    <button type="button" class="main" data-key="c" onClick={() => setFirewall()}>
       {t.add}
     </button>
   );

@@ -41,14 +41,14 @@ export function Networks() {
     matchesFilter(parts, { words: [row.name, row.project, row.kind, prefixes(row), row.ipv6, ...(row.routed ?? []), joined(row)].join(" ").toLowerCase(), fields: { project: row.project, kind: row.kind } }),
   );
   const selected = selector(parts, NAMES, all ?? [], rows);
-  const actions = hasRole("operator") && projects && (
+  const actions = hasRole("operator") && (
     <>
       {hasRole("admin", "cluster") && (
-        <button type="button" onClick={() => addVlan(projects)}>
+        <button type="button" onClick={() => addVlan()}>
           {t.addVlan}
         </button>
       )}
-      <button type="button" class="main" data-key="c" onClick={() => createNetwork(projects)}>
+      <button type="button" class="main" data-key="c" onClick={() => createNetwork()}>
         {t.add}
       </button>
     </>

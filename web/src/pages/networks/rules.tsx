@@ -1,13 +1,14 @@
 // Firewalls as sentences, each with the VMs that it protects and lets in.
-import { changeFirewall, deleteFirewall } from "../../act/firewall";
+import { deleteFirewall, setFirewall } from "../../act/firewall";
 import type { Firewall, VmSelection } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionGroup } from "../../ui/outdated";
 import { StateIcon } from "../../ui/state";
+import { toPairs } from "../create/pairs";
 import { keyOf } from "../vms/matching";
-import { pairs, ruleText } from "./data";
+import { ruleText } from "./data";
 
 const t = text.firewalls;
 const RULES_MAX = 50;
@@ -50,7 +51,7 @@ function Rule({ firewall }: { firewall: Firewall }) {
       </div>
       {hasRole("operator") && (
         <ActionGroup label={name}>
-          <button type="button" class="small" onClick={() => changeFirewall(firewall)}>
+          <button type="button" class="small" onClick={() => setFirewall(firewall)}>
             {text.vm.change}
           </button>
           <button type="button" class="small danger-text" onClick={() => deleteFirewall(firewall)}>
@@ -68,7 +69,7 @@ function Selected({ project, labels, vms: { count = 0, names = [] } = {} }: { pr
   return (
     <>
       {names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", <a href={urlPath`/vms/${project}/${name}/network`}>{name}</a>])}
-      {count > NAMES_MAX && [` ${t.and} `, <a href={urlPath`/vms?q=${[`project:${project}`, ...pairs(labels)].join(" ")}`}>{t.moreVms(count - NAMES_MAX)}</a>]}
+      {count > NAMES_MAX && [` ${t.and} `, <a href={urlPath`/vms?q=${[`project:${project}`, ...toPairs(labels)].join(" ")}`}>{t.moreVms(count - NAMES_MAX)}</a>]}
     </>
   );
 }

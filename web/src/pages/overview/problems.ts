@@ -89,7 +89,7 @@ function nodeProblems({ cluster, hosts, vms }: ClusterState): Problem[] {
       title: t.node(node.name ?? ""),
       advice: t.nodeAdvice(own.length, countVmsOn(vms, own), Boolean(noTolerance)),
       link: own.length ? list(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list("/settings/nodes"),
-      confirm: only && isUnfenced(only) ? only : undefined,
+      confirm: only && countVmsOn(vms, own) && isUnfenced(only) ? only : undefined,
     };
   });
   if (cluster && !cluster.leader) found.push({ id: "leader", level: "critical", title: t.leaderless, advice: t.leaderlessAdvice, link: list("/settings/nodes") });
@@ -106,14 +106,17 @@ const countVmsOn = (vms: Vm[], hosts: Host[]) => {
 function hostProblems({ cluster, hosts, vms }: ClusterState): Problem[] {
   const unreachable = new Set<string | undefined>(unreachableNodes(cluster).map(({ name }) => name));
   const lost = hosts.filter(({ status, node, driver }) => status === "lost" && !unreachable.has(node) && driver);
-  return lost.map((host) => ({
-    id: `host ${host.id}`,
-    level: "critical",
-    title: t.host(host.name ?? ""),
-    advice: isUnfenced(host) ? t.hostAdvice(countVmsOn(vms, [host])) : t.hostEnded(countVmsOn(vms, [host])),
-    link: [t.open, urlPath`/hosts/${host.name}`],
-    confirm: isUnfenced(host) ? host : undefined,
-  }));
+  return lost.map((host) => {
+    const guests = countVmsOn(vms, [host]);
+    return {
+      id: `host ${host.id}`,
+      level: "critical",
+      title: t.host(host.name ?? ""),
+      advice: !guests ? t.hostEmpty : isUnfenced(host) ? t.hostAdvice(guests) : t.hostEnded(guests),
+      link: [t.open, urlPath`/hosts/${host.name}`],
+      confirm: guests && isUnfenced(host) ? host : undefined,
+    };
+  });
 }
 
 function vmProblems(vms: Vm[], stuck: Operation[]): Problem[] {

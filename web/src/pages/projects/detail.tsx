@@ -95,7 +95,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
       {hasRole("admin") && (
         <section>
           <header>
-            <h2>{t.members}</h2>
+            <h2>{text.access.credentials}</h2>
             <button type="button" class="small" onClick={() => createCredential(name)}>
               {text.access.add}
             </button>

@@ -1,13 +1,11 @@
 // All projects, with their usage and quota.
-import { change } from "../../api/call";
 import type { ListProjectsResponse, Project } from "../../api/schema";
 import { hasRole } from "../../api/session";
+import { edit } from "../../edit/dialog";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
-import { openDialog } from "../../ui/dialog";
 import { Heading } from "../../ui/heading";
 import { firstLine } from "../../ui/host-name";
 import { type Column, Table } from "../../ui/table";
@@ -26,19 +24,7 @@ const COLUMNS: Column<Project>[] = [
   { id: "disk", name: text.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) },
 ];
 
-function create(): void {
-  openDialog(
-    <ActionDialog
-      title={t.add}
-      verb={t.add}
-      fields={[{ name: "name", label: text.columns.name, required: true }]}
-      command={({ name }) => novacron("project create", [name])}
-      run={({ name }) => change("POST", "/v1/projects", { name })}
-    >
-      <p>{t.what}</p>
-    </ActionDialog>,
-  );
-}
+const create = () => edit({ kind: "project", title: t.add, verb: t.add, children: <p>{t.what}</p> });
 
 export function Projects() {
   const { value } = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });

@@ -1,17 +1,19 @@
 // One provider: its limits, zones, machine types and prices.
 import { useMemo, useState } from "preact/hooks";
-import { adjustPrices, changeProvider, confirmProvider, mapImage, removeProvider, setPrice } from "../../act/provider";
-import type { ListOffersResponse, Offer, Provider, Zone } from "../../api/schema";
+import { adjustPrices, changeProvider, confirmProvider, mapImage, removeProvider, setPrice, unmapImage, uploadImage } from "../../act/provider";
+import type { ListOffersResponse, MappedImage, Offer, Provider, Zone } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
+import { AdminButton } from "../../ui/admin-button";
 import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Facts } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { Meter } from "../../ui/meter";
 import { placeholderText } from "../../ui/errors";
+import { ActionGroup } from "../../ui/outdated";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
@@ -80,7 +82,6 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
               [t.endpoint, provider.endpoint],
               [t.percent, provider.pricePercent && `${provider.pricePercent} %`],
               [t.entered, <Time at={provider.credentialsAt} />],
-              [text.pages.images ?? "", provider.images?.map(({ image, called, region }) => `${image} = ${called} (${region})`).join(", ")],
             ]}
           />
         </section>
@@ -89,6 +90,7 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
         <h2>{t.zones}</h2>
         <Table secondary name={t.zones} columns={ZONES} rows={provider.zones ?? []} id={({ host = "" }) => host} order="zone" />
       </section>
+      <Images provider={provider} />
       <Offers name={name} />
       <Command line={novacron("provider get", [name])} />
     </>
@@ -109,15 +111,41 @@ function Actions({ provider }: { provider: Provider }) {
       <button type="button" onClick={() => adjustPrices(provider)}>
         {t.adjust}
       </button>
-      <button type="button" onClick={() => mapImage(provider)}>
-        {t.map}
-      </button>
       <button type="button" class="danger-text" disabled={Boolean(provider.machines)} title={provider.machines ? t.inUse : undefined} onClick={() => removeProvider(provider)}>
         {text.form.delete}
       </button>
     </>
   );
 }
+
+const imageColumns = (provider: Provider): Column<MappedImage>[] => [
+  { id: "image", name: text.columns.image, sortKey: ({ image = "" }) => image, cell: ({ image }) => image },
+  { id: "region", name: t.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "called", name: t.called, share: 2, wide: true, cell: ({ called }) => called },
+  {
+    id: "actions",
+    name: text.operations.actions,
+    cell: (row) => (
+      <span class="actions">
+        <AdminButton label={text.vm.change} act={() => mapImage(provider, row)} />
+        <AdminButton label={text.prices.remove} danger act={() => unmapImage(provider, row)} />
+      </span>
+    ),
+  },
+];
+
+const Images = ({ provider }: { provider: Provider }) => (
+  <section>
+    <header>
+      <h2>{text.pages.images}</h2>
+      <ActionGroup>
+        <AdminButton label={t.map} act={() => mapImage(provider)} />
+        <AdminButton label={text.imageUpload.verb} act={() => uploadImage(provider)} />
+      </ActionGroup>
+    </header>
+    <Table secondary name={text.pages.images ?? ""} columns={imageColumns(provider)} rows={provider.images ?? []} id={({ image, region }) => `${region}/${image}`} order="image" empty={<p>{t.noImages}</p>} />
+  </section>
+);
 
 /** The machine types that fit a VM's size, the cheapest first. */
 function Offers({ name }: { name: string }) {

@@ -1,5 +1,5 @@
 // The page Recovery: what a project's standby promises, its copies, and its rehearsals.
-import { cancelRun, deleteStandby, failOver, rehearse, setStandby, switchOver } from "../../act/standby";
+import { cancelRun, confirmStandby, deleteStandby, failOver, rehearse, setStandby, switchOver } from "../../act/standby";
 import type { Standby, StandbySide } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
@@ -127,6 +127,7 @@ function Outbound({ of }: { of: Standby }) {
           <ActionGroup>
             <button type="button" onClick={() => setStandby(of)}>{t.change}</button>
             <Delete of={of} />
+            <button type="button" onClick={() => confirmStandby(of)}>{text.standbyConfirmation.verb}</button>
             {copiesOf(outbound).length > 0 && (state === "switchover" ? <Cancel of={of} /> : <button type="button" class="danger" onClick={() => switchOver(of)}>{t.switchOver(site)}</button>)}
           </ActionGroup>
         )}

@@ -15,6 +15,7 @@ import { type Column, Table } from "../../ui/table";
 import { formatDuration } from "../../ui/time";
 import { count, percent } from "../../ui/units";
 import { nodeState, unreachableNodes } from "../overview/problems";
+import { PowerSection } from "./cluster";
 
 const t = text.nodes;
 
@@ -90,6 +91,7 @@ export function Nodes() {
         {t.backup} <a href="/access">{t.join}</a>
       </p>
       <Command line={novacron("cluster backup", [], { out: "novacron.backup" })} />
+      <PowerSection />
     </>
   );
 }

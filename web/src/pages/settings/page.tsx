@@ -79,6 +79,7 @@ function set(setting: Setting): void {
     <ActionDialog
       title={name}
       verb={text.form.save}
+      edits
       fields={[{ name: "value", label: t.value, ...unit.field, value: shown(value), hint }]}
       command={({ value }) => (sent(value) ? novacron("setting set", [name, sent(value)]) : novacron("setting reset", [name]))}
       run={({ value }) => change("PUT", urlPath`/v1/settings/${name}`, sent(value) ? { value: sent(value) } : {})}

@@ -1,63 +1,38 @@
 // The territories and locations that the placement rules of VMs name.
 import { change } from "../../api/call";
 import type { ListLocationsResponse, ListTerritoriesResponse, Location, Territory } from "../../api/schema";
+import type { Codec } from "../../edit/codec";
+import { edit } from "../../edit/dialog";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { AdminButton } from "../../ui/admin-button";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
-import type { Values } from "../../ui/draft";
 import { useFetch } from "../../ui/fetch";
-import type { FieldSpec } from "../../ui/field";
 import { ActionGroup } from "../../ui/outdated";
 import { type Column, Table } from "../../ui/table";
-import { MILLISECONDS, fromNumberPairs, toLines, words } from "../create/pairs";
+import { MILLISECONDS, words } from "../create/pairs";
 
 const t = text.places;
 const PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 type Kind = keyof typeof PATHS;
 
 const pathOf = (kind: Kind, name?: string) => PATHS[kind] + urlPath`/${name}`;
-/** Only a new object has a field for its name. */
-const nameField = (kind: Kind, name?: string): FieldSpec[] => (name ? [] : [{ name: "name", label: text.columns.name, required: true, path: kind }]);
 
-function setTerritory({ name, countries = [] }: Partial<Territory>): void {
-  const changes = (v: Values) => {
-    const typed = words(v.countries?.toUpperCase());
-    return { add: typed.filter((code) => !countries.includes(code)), remove: countries.filter((code) => !typed.includes(code)) };
-  };
-  openDialog(
-    <ActionDialog
-      title={name ? t.changeTerritory(name) : t.newTerritory}
-      verb={text.form.save}
-      fields={[...nameField("territory", name), { name: "countries", label: t.countries, kind: "area", required: true, hint: t.countriesHint, value: countries.join(" "), path: "add" }]}
-      command={(v) => novacron("territory set", [name ?? v.name], changes(v))}
-      run={(v) => change("POST", pathOf("territory", name ?? v.name), changes(v))}
-    >
-      {name && <p>{t.territoryEffect}</p>}
-    </ActionDialog>,
-  );
-}
+const COUNTRIES: Codec<string[]> = { field: { kind: "area" }, show: (codes) => codes.join(" "), parse: (typed) => words(typed.toUpperCase()) };
 
-function setLocation({ name, at = "", address = "", roundTrips = [] }: Partial<Location>): void {
-  const overrides = Object.fromEntries(roundTrips.filter(({ source }) => source === "set").map(({ from, ms = 0 }) => [from, ms]));
-  const changes = (v: Values) => {
-    const ms = fromNumberPairs(v.ms);
-    return { at: v.at === at ? undefined : v.at, address: v.address === address ? undefined : v.address, ms, unset: Object.keys(overrides).filter((from) => !(from in ms)) };
-  };
-  const command = (v: Values) => {
-    const { at, address, unset } = changes(v);
-    return novacron("location set", [name ?? v.name], { at: at === "" ? "none" : at, address: address === "" ? "none" : address, ms: [...words(v.ms), ...unset.map((from) => `${from}-`)] });
-  };
-  const fields: FieldSpec[] = [
-    ...nameField("location", name),
-    { name: "at", label: t.at, hint: t.atHint, value: at },
-    { name: "address", label: text.columns.address, hint: t.addressHint, value: address },
-    { name: "ms", label: t.overrides, kind: "area", hint: t.overridesHint, format: MILLISECONDS, value: toLines(overrides) },
-  ];
-  openDialog(<ActionDialog title={name ? t.changeLocation(name) : t.newLocation} verb={text.form.save} fields={fields} command={command} run={(v) => change("POST", pathOf("location", name ?? v.name), changes(v))} />);
-}
+const setTerritory = (territory?: Territory) =>
+  edit({
+    kind: "territory",
+    object: territory,
+    title: territory ? t.changeTerritory(territory.name) : t.newTerritory,
+    adjust: { countries: { codec: COUNTRIES } },
+    children: territory && <p>{t.territoryEffect}</p>,
+  });
+
+const setLocation = (location?: Location) =>
+  edit({ kind: "location", object: location, title: location ? t.changeLocation(location.name) : t.newLocation, adjust: { ms: { format: MILLISECONDS } } });
 
 function remove(kind: Kind, name: string): void {
   openDialog(
@@ -103,7 +78,7 @@ export function Places() {
         <header>
           <h2>{t.territories}</h2>
           <ActionGroup>
-            <AdminButton label={t.newTerritory} act={() => setTerritory({})} />
+            <AdminButton label={t.newTerritory} act={() => setTerritory()} />
           </ActionGroup>
         </header>
         <p class="hint">{t.territoriesHint}</p>
@@ -114,7 +89,7 @@ export function Places() {
         <header>
           <h2>{t.locations}</h2>
           <ActionGroup>
-            <AdminButton label={t.newLocation} act={() => setLocation({})} />
+            <AdminButton label={t.newLocation} act={() => setLocation()} />
           </ActionGroup>
         </header>
         <p class="hint">{t.locationsHint}</p>

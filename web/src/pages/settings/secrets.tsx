@@ -12,6 +12,7 @@ import { Secret } from "../../ui/secret";
 import { State } from "../../ui/state";
 import { Time } from "../../ui/time";
 import { errorMessage } from "../../ui/errors";
+import { AuthoritySection } from "./cluster";
 
 const t = text.secrets;
 
@@ -54,7 +55,14 @@ function unlock(): void {
   );
 }
 
-export function Secrets() {
+export const Secrets = () => (
+  <>
+    <KeySection />
+    {hasRole("admin", "cluster") && <AuthoritySection />}
+  </>
+);
+
+function KeySection() {
   const { value: key, error } = useFetch<DataKey>(hasRole("admin", "cluster") ? "/v1/data-key" : undefined, { kinds: ["data key"], showsError: true });
   if (!hasRole("admin", "cluster")) return <p class="hint">{text.access.adminsOnly}</p>;
   if (!key) return <p class="hint">{error ? errorMessage(error) : text.footer.connecting}</p>;
@@ -69,7 +77,7 @@ export function Secrets() {
           [text.columns.created, <Time at={key.createdAt} />],
         ]}
       />
-      <div class="actions">
+      <div class="actions below">
         {key.status === "locked" && (
           <button type="button" class="main" onClick={unlock}>
             {t.unlock}

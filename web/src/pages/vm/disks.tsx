@@ -1,9 +1,11 @@
 // A VM's snapshots and volumes.
 import { attach, deleteSnapshot, detach, rollBack, takeSnapshot } from "../../act/disk";
+import { moveDisks } from "../../act/move";
 import type { ListSnapshotsResponse, ListVolumesResponse, Snapshot, Vm, Volume } from "../../api/schema";
 import { hasGrant, hasRole, may } from "../../api/session";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
+import { Facts } from "../../ui/facts";
 import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { State } from "../../ui/state";
@@ -69,6 +71,7 @@ export function Disks({ vm }: { vm: Vm }) {
   const taken = useFetch<ListSnapshotsResponse>(urlPath`/v1/projects/${vm.project}/vms/${vm.name}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
   return (
     <>
+      <OwnDisks vm={vm} />
       <section>
         <header>
           <h2>{s.title}</h2>
@@ -83,6 +86,31 @@ export function Disks({ vm }: { vm: Vm }) {
       </section>
       {!hasGrant() && <Volumes vm={vm} />}
     </>
+  );
+}
+
+function OwnDisks({ vm }: { vm: Vm }) {
+  const { rootDiskMib, disks = [], pool, encrypt } = vm.spec;
+  const f = text.create.fields;
+  return (
+    <section>
+      <header>
+        <h2>{text.moves.own}</h2>
+        {hasRole("operator") && vm.host && !vm.group && !vm.rental && (
+          <button type="button" class="small" onClick={() => moveDisks(vm)}>
+            {text.moves.disks}
+          </button>
+        )}
+      </header>
+      <Facts
+        of={[
+          [f.rootDisk, rootDiskMib ? mib(rootDiskMib) : f.rootDiskHint],
+          [f.disks, disks.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
+          [t.place, pool ? text.moves.pool(pool) : text.moves.host],
+          [f.encrypt, encrypt && text.vm.yes],
+        ]}
+      />
+    </section>
   );
 }
 

@@ -1,7 +1,7 @@
 // One VM: its state, actions and tabs.
 import { useEffect, useRef } from "preact/hooks";
 import { hasVmMenu, openVmMenu } from "../../act/menus";
-import { VM_ACTIONS, actOn, isAllowed, isAvailable } from "../../act/vm";
+import { VM_ACTIONS, actOn, activate, isAllowed, isAvailable } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
@@ -81,6 +81,11 @@ function Actions({ vm }: { vm: Vm }) {
       ))}
       {hasRole("operator") && (
         <>
+          {vm.phase === "passive" && (
+            <button type="button" onClick={() => activate(vm)}>
+              {text.activation.verb}
+            </button>
+          )}
           <button type="button" onClick={() => changeVm(vm)}>
             {t.change}
           </button>

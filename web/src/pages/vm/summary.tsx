@@ -12,8 +12,8 @@ import { Facts, Labels } from "../../ui/facts";
 import { Notes } from "../../ui/notes";
 import { Time } from "../../ui/time";
 import { mib, monthly, perHour, roundTrips } from "../../ui/units";
-import { hardwareValues } from "../create/hardware";
 import { VmReplica } from "../backups/replicas";
+import { toPairs } from "../create/pairs";
 import { Health } from "../groups/members";
 import { OperationLine } from "../operations/line";
 
@@ -53,7 +53,7 @@ export function Summary({ vm }: { vm: Vm }) {
               [text.devices.version, spec.hardwareVersion],
               [text.devices.model, spec.cpu],
               [text.devices.cdrom, spec.cdroms?.join(", ")],
-              [text.devices.passed, hardwareValues(spec).devices],
+              [text.devices.passed, toPairs(spec.devices).join(" ")],
               [t.addresses, vm.addresses?.join(", ")],
               [t.dnsName, vm.dnsName],
               [f.publish, spec.publish?.join(", ")],

@@ -1,20 +1,24 @@
 // All volumes, with the VM to which each is attached.
-import { attach, createVolume, deleteVolume, detach, grow } from "../../act/disk";
-import type { ListProjectsResponse, ListVolumesResponse, Volume } from "../../api/schema";
+import { attach, changeVolume, createVolume, deleteVolume, detach, renameVolume } from "../../act/disk";
+import { moveVolume } from "../../act/move";
+import type { ListVolumesResponse, Volume } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { hosts, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
+import { type Point, openDialog } from "../../ui/dialog";
 import { useFetch } from "../../ui/fetch";
 import { Command, allProjects, novacron } from "../../ui/command";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
+import { Menu, MenuButton } from "../../ui/menu";
 import { type Names, selector } from "../../ui/selector";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { mib } from "../../ui/units";
 import { parse, matchesFilter } from "../vms/filter";
+import { DeletedVolumes } from "./deleted";
 import { VolumeName } from "./name";
 import { StorageTabs } from "./tabs";
 
@@ -28,8 +32,16 @@ const COLUMNS: Column<Volume>[] = [
   { id: "vm", name: t.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && <a href={urlPath`/vms/${project}/${vm}/disks`}>{vm}</a> },
   { id: "place", name: t.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "actions", name: text.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && <Actions volume={volume} /> },
+  { id: "actions", name: text.operations.actions, share: 2.6, cell: (volume) => hasRole("operator") && <Actions volume={volume} /> },
 ];
+
+function openMenu(volume: Volume, at: Point): void {
+  const items = [
+    { label: text.verbs.rename, act: () => renameVolume(volume) },
+    { label: text.moves.volume, act: () => moveVolume(volume) },
+  ];
+  openDialog(<Menu title={volume.name ?? ""} items={items} at={at} />);
+}
 
 function Actions({ volume }: { volume: Volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
@@ -44,12 +56,13 @@ function Actions({ volume }: { volume: Volume }) {
           {t.attach}
         </button>
       )}
-      <button type="button" class="small" disabled={volume.readOnly} onClick={() => grow(volume)}>
-        {t.grow}
+      <button type="button" class="small" onClick={() => changeVolume(volume)}>
+        {text.vm.change}
       </button>
       <button type="button" class="small danger-text" disabled={Boolean(volume.vm)} title={volume.vm ? t.attached : undefined} onClick={() => deleteVolume(volume)}>
         {text.form.delete}
       </button>
+      <MenuButton name={volume.name ?? ""} open={(at) => openMenu(volume, at)} />
     </span>
   );
 }
@@ -58,7 +71,6 @@ const NAMES: Names = { state: "state", vm: "vm", project: "project", host: "host
 
 export function Volumes() {
   const { value } = useFetch<ListVolumesResponse>("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
-  const projects = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
   const pools = [...new Set(useRows(hosts).flatMap((host) => host.pools ?? []))].sort();
   const parts = parse(useQuery("q"));
   const rows = (value?.volumes ?? []).filter((volume) =>
@@ -74,7 +86,7 @@ export function Volumes() {
         title={text.pages.volumes ?? ""}
         actions={
           hasRole("operator") && (
-            <button type="button" class="main" data-key="c" onClick={() => createVolume(projects.map(({ name = "" }) => name), pools)}>
+            <button type="button" class="main" data-key="c" onClick={() => createVolume(pools)}>
               {t.add}
             </button>
           )
@@ -88,6 +100,7 @@ export function Volumes() {
         {selected !== undefined && <Command line={novacron(allProjects("volume list"), [], { selector: selected })} />}
       </div>
       <Table name={text.pages.volumes ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="name" empty={value && <p>{value.volumes?.length ? text.vms.none : t.none}</p>} />
+      <DeletedVolumes />
     </>
   );
 }
