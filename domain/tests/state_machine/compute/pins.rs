@@ -80,7 +80,7 @@ fn migrating_vm_cannot_be_pinned() {
         operation: id(9),
     };
     world.apply_as_admin(Command::Vm(migrate)).unwrap();
-    check(world, CLUSTER_ADMIN, Some("h1"), Some("migrat"));
+    check(world, CLUSTER_ADMIN, Some("h1"), Some("is busy with operation"));
 }
 
 #[test]

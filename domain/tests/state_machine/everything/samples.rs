@@ -178,7 +178,8 @@ impl Walk {
         let existing = match field {
             (_, 99) => return None,
             ("provider" | "image" | "token" | "credential" | "session", _) => return None,
-            _ if kind == "provider.create" => return None,
+            // Their hosts are new zones.
+            _ if matches!(kind, "provider.create" | "provider.update") => return None,
             ("boot", _) => {
                 return state.hosts.get(&(*host)?)?.boot().map(GenericUuid::into_untyped_uuid);
             }

@@ -234,6 +234,22 @@ impl Walk {
                     encrypt: row.spec.encrypt,
                 }));
             }
+            (choice, Some(row)) if row.can_be_undeleted() => {
+                let volume = row.id;
+                return Some(Command::Volume(match choice % 2 {
+                    0 => VolumeCommand::Purge { volume },
+                    _ => VolumeCommand::Undelete { volume, name: None },
+                }));
+            }
+            (7, Some(row))
+                if row.attached.is_none()
+                    && state.has(novacron_domain::Feature::VolumeUndelete) =>
+            {
+                return Some(Command::Volume(VolumeCommand::SoftDelete {
+                    volume: row.id,
+                    etag: None,
+                }));
+            }
             (_, Some(row)) if row.attached.is_none() => {
                 return Some(Command::Volume(VolumeCommand::Attach {
                     volume: row.id,

@@ -118,6 +118,31 @@ async fn vm_migrates_to_another_cluster_and_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn arriving_volume_replaces_its_deleted_older_copy() {
+    let (ber, muc) = sites(1).await;
+    ber.shell.check(&[
+        ("vm create web -p shop --image tiny", 0, ""),
+        ("volume create data --size 8 -p shop", 0, ""),
+        ("vm attach web data -p shop", 0, ""),
+        ("vm migrate web -p shop --to muc", 0, "migrated"),
+    ]);
+    muc.shell.check(&[
+        ("vm delete web -p shop --now", 0, ""),
+        ("volume delete data -p shop", 0, "brings it back"),
+    ]);
+
+    ber.shell.check(&[
+        ("vm activate web -p shop", 0, ""),
+        ("vm migrate web -p shop --to muc", 0, "migrated"),
+    ]);
+    muc.shell.check(&[
+        ("volume list -p shop -o csv --columns name,vm", 0, "data,web"),
+        ("volume undelete data -p shop --name old", 4, "no deleted volume"),
+    ]);
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn vm_migrates_live_once_the_target_allows_it() {
     let (ber, muc) = sites(1).await;
     ber.shell.check(&[
