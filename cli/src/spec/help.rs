@@ -17,7 +17,7 @@ pub(crate) fn for_create(option: Arg) -> Arg {
 /// For `vm update`.
 pub(crate) fn for_update(option: Arg) -> Arg {
     match option.get_id().as_str() {
-        "image" | "pool" | "encrypt" | "user_data" | "network_config" => option.hide(true),
+        "image" | "pool" | "encrypt" | "user_data" | "network_config" => without_default(option).hide(true),
         "root_disk" => option.help("Grow the first disk to this size: MiB, or with a unit as in 20G. Disks never shrink"),
         "disks" => option.help(
             "Grow the further disks that the VM was created with: give a size for each one, in their order. Disks \
