@@ -14,6 +14,7 @@ mod run;
 mod schema;
 mod server;
 mod service;
+mod surprises;
 mod value;
 mod vm;
 

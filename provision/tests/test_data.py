@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from conftest import dev_cluster, get, novacron, run
-from examples import SMALL, ref
+from examples import SMALL, in_days, ref
 
 IMAGE = {"image.os": {"name": "os"}}
 VM = {**SMALL, "name": "db", "root_disk_mib": 16}
@@ -147,12 +147,60 @@ def test_edits_change_in_place_what_the_cluster_can(tofu):
     tofu.apply(config(ssh_keys=["ssh-ed25519 AAAA b", "ssh-ed25519 AAAA a"]), {})
     tofu.apply(config(encrypt=True, volume={"encrypt": True}), {"vm.db": "update", "volume.data": "update"})
     tofu.apply(config(), {})
-    tofu.apply(config("silver", {"name": "other"}), {"vm.gold": "update", "volume.data": "update"})
+    renamed = "vm.gold", "snapshot.one", "vm.clone", "volume.data"
+    tofu.apply(config("silver", {"name": "other"}), dict.fromkeys(renamed, "update"))
 
     volume = get("volume get other")
     assert (ids(), volume["pool"], volume["encrypt"]) == (before, "shared", True)
     assert get("vm get db")["spec"]["encrypt"]
     assert [row["name"] for row in get("snapshot list silver")] == ["one"]
+
+
+@pytest.mark.parametrize("key", ["name", "id"])
+def test_clone_outlives_its_origin(tofu, key):
+    def config(gold):
+        clone = {**VM, "name": "clone", "from": {"vm": ref("vm.gold", key), "snapshot": ref("snapshot.one")}}
+        snapshot = {"name": "one", "vm": ref("vm.gold", key)}
+        return IMAGE | {"vm.gold": {**VM, "name": gold}, "snapshot.one": snapshot, "vm.clone": clone}
+
+    tofu.apply(config("gold"))
+    clone = get("vm get clone")["id"]
+    tofu.apply(config("silver"))
+    novacron("vm delete silver")
+    tofu.apply(config("silver"))
+    tofu.apply(IMAGE | {"vm.clone": {**VM, "name": "clone"}})
+    assert get("vm get clone")["id"] == clone
+
+
+def test_changes_by_hand_destroy_no_other_vm(tofu):
+    novacron("network create lan")
+    novacron("image create next")
+    group = {"name": "web", "min": 2, "max": 2, "drain_seconds": 0, "wait_for": "healthy", "template": SMALL}
+    resources = IMAGE | {
+        "vm.db": {**VM, "nics": [{"network": "lan"}], "until": in_days(2)},
+        "vm.app": {**VM, "name": "app", "user_data": f"#!/bin/sh\n{ref('vm.db', 'dns_name')}"},
+        "vm_group.web": group,
+    }
+    tofu.apply(IMAGE)
+    assert "VM db is deleted at" in tofu.apply(resources)
+
+    novacron("vm update db --until 5d")
+    novacron("vm rename db other")
+    novacron("vm-group update web --image next")
+    text = words(tofu.apply(resources, {"vm.db": "update"}))
+    assert "`template` of vm-group web was changed by others" in text
+    assert "`until` of VM db was changed by others" in text
+
+    tofu.plan(resources | {"vm_group.web": group | {"min": 1}})
+    assert "VM group web shrinks from 2 to 1" in words(tofu.text)
+
+
+def test_successor_that_lacks_encryption_is_announced(tofu):
+    novacron("secret init")
+    tofu.apply(IMAGE | {"vm.db": VM})
+    novacron("vm move-disks db --encrypt")
+    assert tofu.plan(IMAGE | {"vm.db": VM | {"user_data": "#!/two"}}) == {"vm.db": "delete-create"}
+    assert "The successor of VM db lacks `encrypt = true`" in words(tofu.text)
 
 
 def test_protection_fails_the_plan(tofu):
@@ -171,6 +219,7 @@ def test_protection_fails_the_plan(tofu):
     ("edit", "message"),
     [
         ({"image": "tniy"}, "tniy"),
+        ({"user_data": "#!/two", "placement": {"host_labels": {"disk": "sdd"}}}, "no host of 3"),
         ({"user_data": "#!/two", "firmware": "efi"}, "firmware"),
         ({"user_data": "#!/two", "devices": {"gpu": 1}}, "gpu"),
         ({"user_data": "${terraform_data.late.output}", "nics": [{"network": "nope"}]}, "nope"),
@@ -183,7 +232,7 @@ def test_replacement_is_checked_before_anything_is_deleted(tofu, edit, message):
     tofu.write(IMAGE | {"vm.db": VM | edit})
     Path("late.tf").write_text('resource "terraform_data" "late" { input = "#!/late" }')
     error = fails(tofu, "apply", "-auto-approve")
-    assert re.search(f"VM db would be deleted, and its successor refused: .*{message}", error), error
+    assert re.search(f"VM db would be deleted, and its successor (refused|could not run): .*{message}", error), error
     assert ids() == before
 
 
@@ -353,6 +402,8 @@ def test_generated_configuration_of_a_store_is_valid(tofu, tmp_path):
         ({"vm.a": {**VM, "os": "windows", "wait_for": "agent"}}, "which Windows lacks"),
         ({"vm_group.a": {"name": "a", "max": 1, "template": SMALL}}, "vm-group a may have no VM"),
         ({"vm.a": {**VM, "image": "tniy"}}, "The cluster would refuse VM db now"),
+        ({"firewall.a": {"name": "a", "to": {"app": "db"}}}, "accepts every source on all ports"),
+        ({"firewall.a": {"name": "a", "from": {"app": "web"}, "ports": ["22"]}}, "`from` has none of its keys"),
         ({"image.a": {"name": "a", "disk": "none.qcow2"}}, "The file of image a is missing"),
     ],
 )

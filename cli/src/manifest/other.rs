@@ -88,6 +88,13 @@ impl Described {
         provision::text(&self.fields, "project")
     }
 
+    /// Whether the object that its key has found belongs to another project than the file names. A policy's key has no
+    /// project, and an image's key also finds a shared image.
+    pub(crate) fn names_other_project(&self, found: &Values) -> bool {
+        let project = self.project();
+        !project.is_empty() && !project.eq_ignore_ascii_case(provision::text(found, "project"))
+    }
+
     /// Its key without the project.
     pub(crate) fn name(&self) -> String {
         self.kind.short_name(&self.fields)

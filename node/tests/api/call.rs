@@ -173,6 +173,18 @@ pub enum Reply {
 }
 
 impl Reply {
+    /// Returns the response that a retry of this change gets, which has no losses and no warnings.
+    pub fn as_retried(&self) -> Reply {
+        let Reply::Done(mut response) = self.clone() else { return self.clone() };
+        let has_nested_outcome = response.get("outcome").is_some();
+        let outcome = if has_nested_outcome { &mut response["outcome"] } else { &mut response };
+
+        if let Some(fields) = outcome.as_object_mut() {
+            fields.retain(|name, _| !["losses", "warnings"].contains(&name.as_str()));
+        }
+        Reply::Done(response)
+    }
+
     /// Removes secrets that are returned only once, and fields that change between reads.
     pub fn comparable(mut self) -> Reply {
         if let Reply::Done(Value::Object(fields)) = &mut self {

@@ -102,7 +102,11 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("RenameVm", json!({"project": "both", "name": "www", "newName": "web"}), 200),
         ("ListVms", json!({"project": "none", "page": {"strict": true}}), 404),
         ("PlanVms", json!({"vms": [{"project": "both", "name": "db", "spec": spec(64)}]}), 200),
-        ("PlanChanges", json!({"calls": [{"method": "GetVm", "request": "{\"vm\": \"none\"}"}]}), 200),
+        (
+            "PlanChanges",
+            json!({"calls": [{"method": "GetVm", "request": "{\"vm\": \"none\"}"}]}),
+            200,
+        ),
         ("PlanChanges", json!({"calls": [{"method": "ListVms"}]}), 400),
         ("ListVms", json!({"project": "both", "page": {"orderBy": "colour"}}), 400),
         ("GetVmUsage", vm(), 200),
@@ -803,6 +807,8 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
                 openapi::check(call.output.name(), response);
             }
             let original = by_rest.clone();
+            // Both have one request id, so the second is a retry.
+            let by_rest = if mutates && !validate_only { by_rest.as_retried() } else { by_rest };
             let (by_rest, by_grpc) = (by_rest.comparable(), by_grpc.comparable());
             if by_rest == by_grpc {
                 break original;

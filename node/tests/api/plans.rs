@@ -77,15 +77,22 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
     };
     let rule = json!({"signal": "vm-down", "test": "above", "labels": {"app": "db"}});
     let template = json!({"image": "tiny", "vcpus": 2, "memoryMib": 64});
+    let big = json!({"image": "tiny", "vcpus": 1, "memoryMib": 1 << 21});
+    let unprotect = json!({"vm": "safe", "spec": {}, "updateMask": "spec.deletion_protection"});
     let taken_along = "db disks, db managed, ip vm, kept vm, scratch data";
 
     let cases: Vec<(Calls, Vec<&str>)> = vec![
         (vec![create("db", "tiny")], vec!["NAME_TAKEN"]),
         (vec![delete("db"), create("db", "tiny")], vec![taken_along, ""]),
         (vec![delete("db"), create("db", "tniy")], vec![taken_along, "INVALID"]),
+        (vec![("CreateVm", json!({"name": "big", "spec": big}))], vec!["big unplaceable"]),
+        (vec![("UpdateVm", unprotect)], vec!["safe unprotected"]),
         (vec![delete("safe")], vec!["DELETION_PROTECTED"]),
         (vec![detach("guarded")], vec!["DELETION_PROTECTED"]),
-        (vec![detach("kept"), ("DeleteVolume", json!({"volume": "kept"}))], vec!["", "kept disks"]),
+        (
+            vec![detach("kept"), ("DeleteVolume", json!({"volume": "kept"}))],
+            vec!["db detach", "kept disks"],
+        ),
         (
             vec![("DeleteVm", json!({"vm": "db", "now": true}))],
             vec!["db managed, db purge, ip vm, kept vm, scratch data"],

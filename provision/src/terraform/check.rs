@@ -144,7 +144,9 @@ impl Planner<'_> {
         }
 
         // The plan says that it is destroyed. Only disks that cannot come back need a word.
-        run.outcome.warnings.retain(|warning| warning.what != "disks");
+        run.outcome
+            .warnings
+            .retain(|warning| !["disks", "detach"].contains(&warning.what.as_str()));
         Ok(warnings(self.cluster, &run.outcome))
     }
 
@@ -163,6 +165,7 @@ impl Planner<'_> {
     pub(super) async fn check_replacement(
         &self,
         current: &Values,
+        state: &Values,
         wanted: &Values,
     ) -> Result<Replacement> {
         let mut calls = self.kind.deletion(current);
@@ -179,7 +182,19 @@ impl Planner<'_> {
             return Ok(checked);
         }
 
+        // With a timeout, the user waits for a host. A rented machine may need an image that this run maps.
         let subject = self.kind.describe(current);
+        let may_wait =
+            !get(state, "timeouts")["create"].is_null() || !get(wanted, "rent").is_null();
+        let unplaceable = run.outcome.warnings.iter().find(|warning| warning.what == "unplaceable");
+        if let Some(warning) = unplaceable.filter(|_| !may_wait && self.is_complete(wanted)) {
+            checked.error = Some(anyhow!(
+                "{subject} would be deleted, and its successor could not run: {}. If this run makes room for it, set \
+                 `timeouts.create`",
+                warning.message
+            ));
+        }
+
         for refusal in run.refusals.iter().filter(|refusal| !refusal.is_denial()) {
             let problem = refusal.error.to_string();
             let has_own_name =

@@ -89,8 +89,7 @@ impl Difference<'_> {
             let is_same = is_adopted
                 || cluster.is_same(attribute, text(prior, "project"), values).await
                 || (identity::is_origin(kind, attribute)
-                    && identity::has_same_origin(cluster, run, kind, [prior, state], private)
-                        .await);
+                    && identity::keeps_origin(cluster, run, kind, [prior, state], private).await);
 
             if !is_same || self.has_new_secret(attribute) {
                 changed.push(attribute);

@@ -71,24 +71,40 @@ pub(super) async fn record(
     }
 }
 
-/// Whether two values of an attribute differ only in how they name the VM from which the object was made.
-pub(super) async fn has_same_origin(
+/// Whether the object stays as it is although the attribute that names its origin has changed. That holds for another
+/// name of the same VM, and once that VM is gone: nothing that happens to the origin may destroy its clone.
+pub(super) async fn keeps_origin(
     cluster: &Cluster<'_>,
     run: &Run,
     kind: &Kind,
     [prior, state]: [&Values; 2],
     private: &Private,
 ) -> bool {
-    let Some((path, origin)) = origin_path(kind).zip(private.origin.as_deref()) else {
+    let Some(path) = origin_path(kind) else { return false };
+    if get(state, path[0]).is_null() {
+        return true;
+    }
+
+    let [old, new] = [prior, state].map(|values| {
+        let mut values = values.clone();
+        let has_vm = !at(&values, path).is_null();
+        set_at(&mut values, path, has_vm.into());
+        values.remove(path[0])
+    });
+    if old != new {
         return false;
-    };
-    if get(&key(kind, prior, private), path[0]) != get(&key(kind, state, private), path[0]) {
-        return false;
+    }
+
+    let origin = private.origin.as_deref().unwrap_or_default();
+    if read_vm(cluster, state, &origin.into()).await.is_none() {
+        return kind.name != "snapshot";
     }
 
     let vm = at(state, path);
     match run.vm(project(cluster, state), vm.as_str().unwrap_or_default()) {
         Some(Fate::Changed(id)) if id == origin => true,
+        // A snapshot goes with its VM.
+        Some(Fate::Replaced(id)) => id == origin && kind.name != "snapshot",
         Some(Fate::Created | Fate::Deleted) => false,
         Some(Fate::Changed(_)) | None => {
             let vm = read_vm(cluster, state, vm).await;

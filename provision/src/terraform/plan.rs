@@ -11,6 +11,7 @@ use super::{
     private::Private,
     run::{Fate, Run},
     schema::SECRETS_VERSION,
+    surprises,
     value::{at, has_unknown, unknown},
     vm,
 };
@@ -65,13 +66,18 @@ impl Planner<'_> {
             Some(key) => self.read(key).await?,
             None => None,
         };
-        let mut warnings = match replaced {
-            Some(current) => self.check_replacement(&current, &wanted).await?.into_warnings()?,
+        let mut warnings = match &replaced {
+            Some(current) => {
+                self.check_replacement(current, &state, &wanted).await?.into_warnings()?
+            }
             None => self.check_creation(&wanted).await?,
         };
-        warnings.extend(vm::surprising_defaults(self.kind, config));
+        warnings.extend(surprises::of_new_object(self.kind, config));
+        warnings.extend(surprises::empty_objects(self.kind.inputs(), config));
 
-        self.run.record(self.kind, &state, Fate::Created);
+        let fate =
+            replaced.map_or(Fate::Created, |old| Fate::Replaced(text(&old, "id").to_owned()));
+        self.run.record(self.kind, &state, fate);
         Ok(Plan { state: Some(state), replaces: Vec::new(), warnings })
     }
 
@@ -96,6 +102,7 @@ impl Planner<'_> {
         let mut planned = planned_state(difference, &changed);
         let mut warnings = drift_warnings(difference, &changed);
         warnings.extend(difference.kept_secrets());
+        warnings.extend(surprises::empty_objects(changed.iter().copied(), config));
 
         let has_work =
             !changed.is_empty() || vm::allows_restart_now(prior, &state) || has_expired(prior);
@@ -118,7 +125,8 @@ impl Planner<'_> {
             run.record(kind, &state, Fate::Changed(text(prior, "id").to_owned()));
         } else {
             warnings = vec![replacement_warning(kind, prior, &causes)];
-            warnings.extend(self.check_replacement(&current, &wanted).await?.warnings);
+            warnings.extend(surprises::not_inherited(kind, &current, config));
+            warnings.extend(self.check_replacement(&current, &state, &wanted).await?.warnings);
         }
 
         // A plan cannot show the change of a write-only value.
@@ -142,7 +150,9 @@ fn planned_state(difference: Difference, changed: &[&Attribute]) -> Values {
         let has_same_secrets =
             attribute.secrets().iter().all(|(path, _)| at(&old, path) == at(&new, path));
         let is_adopted = private.is_imported && attribute.source == Source::Request;
-        let is_equal = has_same_secrets && !is_adopted;
+        // The state needs the origin's present name, to tell a later edit from this one.
+        let is_renamed = identity::is_origin(kind, attribute) && get(&old, name) != get(&new, name);
+        let is_equal = has_same_secrets && !is_adopted && !is_renamed;
 
         // Terraform accepts the prior value unless one of them is null.
         let has_both = !get(prior, name).is_null() && !get(config, name).is_null();
@@ -164,13 +174,16 @@ fn planned_state(difference: Difference, changed: &[&Attribute]) -> Values {
     planned
 }
 
-/// Warns of the changes by others that the plan leaves, because only a new object could undo them.
+/// Warns of the changes by others that the plan leaves, because undoing them would destroy disks.
 fn drift_warnings(difference: Difference, changed: &[&Attribute]) -> Vec<Warning> {
     let Difference { kind, prior, config, state, private, .. } = difference;
     let is_managed = |attribute: &&Attribute| {
         let is_open = attribute.input.chosen && get(config, &attribute.name).is_null();
         let is_edited = changed.iter().any(|other| other.name == attribute.name);
-        !is_open && !is_edited && !vm::is_ignored(state, attribute)
+        // A rebuild has the file's image.
+        let is_rebuilt =
+            attribute.name == "image" && changed.iter().any(|other| vm::rebuilds(state, other));
+        !is_open && !is_edited && !is_rebuilt && !vm::is_ignored(state, attribute)
     };
 
     let warnings = kind.inputs().filter(is_managed).filter_map(|Attribute { name, .. }| {

@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::value::{at, has_unknown};
+use super::{
+    value::{at, has_unknown},
+    vm,
+};
 use crate::{Attribute, Change, Kind, Source, Values, get};
 
 /// The version of the schemas and of the private state. 0.1.0 wrote none, which reads as 0.
@@ -114,8 +117,12 @@ impl Private {
 
                 let has_drifted =
                     self.returned.contains_key(&name) && self.secrets.contains_key(&name);
-                if has_drifted && attribute.input.change == Change::Never {
-                    self.drift.insert(name, "what `novacron vm get -o yaml` shows".to_owned());
+                if has_drifted
+                    && (attribute.input.change == Change::Never || vm::rolls_out(attribute))
+                {
+                    self.drift
+                        .entry(attribute.name.clone())
+                        .or_insert(format!("changed in `{name}`"));
                     continue;
                 }
 

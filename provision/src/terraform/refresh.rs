@@ -39,7 +39,7 @@ pub(super) fn as_state(kind: &Kind, object: &Values) -> Values {
 
 /// Returns the state with the object's present values. `None` if the object is missing.
 ///
-/// A change that only a new object could undo stays out of the state. A plan therefore replaces an object only if its
+/// A change stays out of the state if undoing it would destroy the object, or disks. A plan therefore replaces an object only if its
 /// configuration has changed.
 pub(super) async fn refresh(
     cluster: &Cluster<'_>,
@@ -75,7 +75,8 @@ pub(super) async fn refresh(
             let is_same =
                 has_value && cluster.is_same(attribute, text(&actual, "project"), values).await;
             let is_open = attribute.input.chosen && private.sets(name) == Some(false);
-            if has_value && !is_same && !is_open && is_irreversible(attribute, values) {
+            if has_value && !is_same && !is_open && is_destructive_to_undo(kind, attribute, values)
+            {
                 private.drift.insert(name.clone(), value.to_string());
                 continue;
             }
@@ -100,12 +101,14 @@ pub(super) async fn refresh(
     Ok(Some(state))
 }
 
-/// Whether no update leads from the attribute's new value back to the old one.
-fn is_irreversible(attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
+/// Whether the way back from the attribute's new value to the old one destroys the object, or disks.
+fn is_destructive_to_undo(kind: &Kind, attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
     match attribute.input.change {
         Change::Never => true,
         Change::Grows => Attribute::shrinks(new, old),
-        Change::Undeclared | Change::Live | Change::NextStart => false,
+        Change::Undeclared | Change::Live | Change::NextStart => {
+            vm::rolls_out(attribute) || vm::lives_longer(kind, attribute, [old, new])
+        }
     }
 }
 

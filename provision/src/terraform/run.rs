@@ -14,6 +14,8 @@ use crate::{Kind, Values, mentions, text};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
     Created,
+    /// It is new, and takes the place of the object with this id.
+    Replaced(String),
     /// It keeps this id, even if it gets its name only in this run.
     Changed(String),
     Deleted,

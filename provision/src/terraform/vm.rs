@@ -87,24 +87,6 @@ fn either(words: &[&str]) -> String {
     }
 }
 
-/// Warns of the defaults for a new object that differ from those of the command line.
-pub(super) fn surprising_defaults(kind: &Kind, config: &Values) -> Option<Warning> {
-    let subject = kind.describe(config);
-    let lacks = |names: &[&str]| names.iter().all(|name| get(config, name).is_null());
-
-    if is_vm(kind) && text(config, "os") == "windows" && lacks(&["firmware", "tpm"]) {
-        let remedy = "Windows 11 needs `firmware = \"uefi-secure\"`, `tpm = true` and `hardware_version = 2`.";
-        return Some((format!("{subject} gets a BIOS and no TPM"), remedy.to_owned()));
-    }
-    if kind.name == "vm-group" && lacks(&["min", "schedule"]) {
-        return Some((
-            format!("{subject} may have no VM"),
-            "`min` is 0 unless you set it.".to_owned(),
-        ));
-    }
-    None
-}
-
 /// Whether two states have the same SSH keys, in any order. If so, the user data that were made from them stay.
 pub(super) fn has_same_keys(old: &Values, new: &Values) -> bool {
     fn keys(state: &Values) -> BTreeSet<&str> {
@@ -179,6 +161,18 @@ pub(super) fn label_warning(kind: &Kind, current: &Values) -> Option<Warning> {
     let detail =
         "Advice may change it automatically until it has that label. Its next update adds it.";
     Some((summary, detail.to_owned()))
+}
+
+/// Whether each change of the attribute replaces the VMs of a group.
+pub(super) fn rolls_out(attribute: &Attribute) -> bool {
+    attribute.name == "template"
+}
+
+/// Whether a VM's end has moved from `old` to a later time, or to none.
+pub(super) fn lives_longer(kind: &Kind, attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
+    let end = |value: &Value| value.as_str().and_then(|time| time.parse::<jiff::Timestamp>().ok());
+    let is_later = end(old).is_some_and(|old| end(new).is_none_or(|new| new > old));
+    is_vm(kind) && attribute.name == "until" && is_later
 }
 
 pub(super) fn is_ignored(state: &Values, attribute: &Attribute) -> bool {
@@ -282,10 +276,20 @@ pub(super) fn forget_addresses(kind: &Kind, prior: &Values, state: &mut Values) 
         state.insert(name.to_owned(), value);
     }
 
+    // The VM has a DNS name as long as it has an address, and its name decides which.
     let keeps_all = !new.is_string() && (0..count(&old).max(count(&new))).all(is_kept);
-    if get(prior, "name") != get(state, "name") || !keeps_all {
-        state.insert("dns_name".to_owned(), unknown());
-    }
+    let has_address = |index: usize| {
+        get(prior, "nic_addresses")[index]["ipv4"].as_str().is_some_and(|ip| !ip.is_empty())
+    };
+    let keeps_one = (0..count(&new)).any(|index| is_kept(index) && has_address(index));
+    let dns_name = match text(prior, "dns_name").split_once('.') {
+        Some((_, domain)) if keeps_one && !has_unknown(get(state, "name")) => {
+            format!("{}.{domain}", text(state, "name")).into()
+        }
+        None if keeps_all => get(prior, "dns_name").clone(),
+        Some(_) | None => unknown(),
+    };
+    state.insert("dns_name".to_owned(), dns_name);
 }
 
 /// Whether the NIC at `index` certainly keeps its addresses. The cluster hands those of a network to its NICs in order,

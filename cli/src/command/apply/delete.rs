@@ -43,10 +43,15 @@ async fn find_existing(session: &Session, objects: Vec<Described>) -> Result<Vec
     let mut existing = Vec::new();
     for object in objects {
         let kind = object.kind;
+        let subject = kind.describe(&object.fields);
         let Some(current) = session.cluster().read(kind, &object.fields).await? else {
-            session.hint(&format!("{}: does not exist", kind.describe(&object.fields)));
+            session.hint(&format!("{subject}: does not exist"));
             continue;
         };
+        if object.names_other_project(&current) {
+            session.hint(&format!("{subject}: does not exist in project {}", object.project()));
+            continue;
+        }
 
         // A setting that has its default counts as missing.
         let is_default = kind.is_only_set()

@@ -116,6 +116,10 @@ impl Difference {
     async fn read(session: &Session, object: &Described) -> Result<Difference> {
         let kind = object.kind;
         let current = session.cluster().read(kind, &object.fields).await?;
+
+        // A project's image is another object than a shared one of that name.
+        let current =
+            current.filter(|found| kind.name != "image" || !object.names_other_project(found));
         let wanted = object.wanted(current.as_ref());
 
         let mut changed = Vec::new();

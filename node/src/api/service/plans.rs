@@ -14,7 +14,7 @@ use proto::{AnyApi, Method, convert, v1, v1::plans_server::Plans};
 use tonic::{Request, Response, Status, client::Grpc};
 use tonic_types::StatusExt;
 
-use crate::api::{Api, BODY_BYTES_MAX, Reply, auth, call, errors};
+use crate::api::{Api, BODY_BYTES_MAX, Reply, auth, call, errors, visible::CallerView};
 
 const CALLS_MAX: usize = 1_000;
 
@@ -36,6 +36,9 @@ impl Plans for Api {
     ) -> Reply<v1::PlanChangesResponse> {
         let calls = read_calls(&request.get_ref().calls).map_err(errors::rejected)?;
 
+        let creations: Vec<_> =
+            (0..calls.len()).filter(|index| calls[*index].method.name() == "CreateVm").collect();
+
         let store = self.store.with_copy(self.view(None).await?);
         let api: Arc<dyn AnyApi> = Arc::new(Api { store: store.clone(), ..self.clone() });
 
@@ -48,7 +51,27 @@ impl Plans for Api {
             // Nothing in a plan waits, so other requests would get no turn.
             tokio::task::yield_now().await;
         }
+
+        warn_of_unplaceable_vms(&store.latest()?, &creations, &mut results);
         Ok(Response::new(v1::PlanChangesResponse { results }))
+    }
+}
+
+/// Places the new VMs, all at once. `creations` are the positions of their calls.
+fn warn_of_unplaceable_vms(
+    view: &CallerView,
+    creations: &[usize],
+    results: &mut [v1::PlannedResult],
+) {
+    if creations.is_empty() {
+        return;
+    }
+
+    let mut warnings = view.unplaceable();
+    for index in creations {
+        if let Some(outcome) = &mut results[*index].outcome {
+            outcome.warnings.extend(warnings.remove(&outcome.object));
+        }
     }
 }
 

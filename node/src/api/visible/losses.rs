@@ -267,13 +267,18 @@ fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Ve
             "has {hourly} of its minimum's VMs paid only by the hour, and loses them when the budget is used up"
         )
     };
-    let all = [
-        (
-            "vms",
-            (new.desired < desired).then(|| format!("shrinks from {desired} to {}", new.desired)),
-        ),
-        ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
-    ];
+
+    // A group that its minimum has held shrinks only at its next step.
+    let minimum = new.rules.min;
+    let shrinks = if new.desired < desired {
+        Some(format!("shrinks from {desired} to {}", new.desired))
+    } else if desired <= old.1.rules.min && minimum < desired {
+        Some(format!("shrinks from {desired} to {minimum}, unless its load or schedule needs more"))
+    } else {
+        None
+    };
+
+    let all = [("vms", shrinks), ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid))];
     let losses = all.into_iter().filter_map(|(what, predicate)| {
         Some(v1::Loss {
             kind: VmGroup::KIND.to_owned(),

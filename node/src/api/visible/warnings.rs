@@ -1,6 +1,8 @@
 //! The effects of a change that take nothing away, or that its call has asked for. Like losses, they are found by
 //! comparing two states.
 
+use std::collections::BTreeMap;
+
 use domain::{
     Registered, State,
     event::Change,
@@ -52,7 +54,13 @@ impl CallerView {
     /// Returns what the change does to disks and guests. Only a dry run has these, since the call itself says it.
     pub(super) fn announcements(&self, before: &State, change: &Change) -> Vec<v1::Warning> {
         if let Change::Volume(Row::Put(new)) = change {
-            return self.fate_of_volume(before, new).into_iter().collect();
+            let detachment = self.detachment(before, new);
+            return detachment.into_iter().chain(self.fate_of_volume(before, new)).collect();
+        }
+        if let Change::Vm(Row::Put(new)) = change
+            && self.sees_row(&**new)
+        {
+            return safeguards(before.vms.get(&new.id).map(|old| &**old), new);
         }
 
         let Change::Operation(Row::Put(operation)) = change else { return Vec::new() };
@@ -95,6 +103,35 @@ impl CallerView {
         } else {
             ("purge", format!("VM {name} loses its disks for good, and cannot be undeleted"))
         })
+    }
+
+    /// Warns of a volume that is taken from a guest which may be using it.
+    fn detachment(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
+        let old =
+            before.volumes.get(&new.id)?.attached.filter(|old| old.detach_change.is_none())?;
+        new.attached?.detach_change?;
+
+        let vm = before.vms.get(&old.vm).filter(|vm| self.sees_row(&***vm))?;
+        let message = format!("the running guest of VM {} loses volume {}", vm.name, new.name);
+        has_guest(before, vm).then(|| about(&**vm, "detach", message))
+    }
+
+    /// Returns a warning for each new VM of a plan that no host could take, by the VM's id.
+    pub(in crate::api) fn unplaceable(&self) -> BTreeMap<String, v1::Warning> {
+        let state = self.state();
+        // The cluster would wake one of them.
+        if state.hosts.values().any(|host| host.is_asleep()) {
+            return BTreeMap::new();
+        }
+
+        let reasons = planner::place::place(state, usize::MAX).unplaceable.into_iter();
+        let warnings = reasons.filter_map(|(id, reason)| {
+            let vm = self.vm_by_id(id)?;
+            let mut reason = reason.to_string();
+            self.redact_message(&mut reason);
+            Some((id.to_string(), about(vm, "unplaceable", format!("VM {}: {reason}", vm.name))))
+        });
+        warnings.collect()
     }
 
     fn fate_of_volume(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
@@ -157,6 +194,26 @@ fn about<R: Registered>(row: &R, what: &str, message: String) -> v1::Warning {
         what: what.to_owned(),
         message,
     }
+}
+
+/// Warns of a VM that gets an end, or loses its protection.
+fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<v1::Warning> {
+    let mut warnings = Vec::new();
+    let name = &new.name;
+
+    let old_end = old.and_then(|old| old.spec.until_wall_ms);
+    if let Some(end) = new.spec.until_wall_ms.filter(|end| old_end.is_none_or(|old| *end < old)) {
+        let message = format!("VM {name} is deleted at {}", convert::format_time(end));
+        warnings.push(about(new, "expiry", message));
+    }
+    if old.is_some_and(|old| old.spec.deletion_protection) && !new.spec.deletion_protection {
+        warnings.push(about(
+            new,
+            "unprotected",
+            format!("VM {name} loses its deletion protection"),
+        ));
+    }
+    warnings
 }
 
 fn has_guest(state: &State, vm: &Vm) -> bool {

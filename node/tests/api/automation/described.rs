@@ -141,6 +141,26 @@ async fn deletion_is_checked_as_a_whole_and_names_what_it_takes_along() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn document_of_a_project_never_means_an_object_of_another_scope() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.create_image("os").await;
+    let shell = Shell::new(&lab);
+    shell.ok("project create shop");
+    shell.ok("backup-policy set all --snapshots");
+    shell.write("policy.yaml", "{kind: backup-policy, name: all, project: shop}");
+    shell.write("image.yaml", "{kind: image, name: os, project: shop}");
+
+    shell.check(&[
+        ("delete -f policy.yaml", 0, "does not exist in project shop"),
+        ("delete -f image.yaml", 0, "does not exist in project shop"),
+        ("plan -f image.yaml", 0, "create"),
+        ("backup-policy get all", 0, "all"),
+        ("image get os", 0, "os"),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn plan_and_apply_warn_before_they_act() {
     let lab = Lab::start(1, 2, 0).await;
     lab.create_image("tiny").await;

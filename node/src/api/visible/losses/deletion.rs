@@ -40,6 +40,17 @@ impl CallerView {
             return vec![loss_of(&**old, "undelete", message)];
         }
 
+        if let Change::Volume(row) = change
+            && kind != Volume::KIND
+            && let Some(old) = before.volumes.get(&super::key(row))
+            && old.can_be_undeleted()
+            && self.sees_row(&**old)
+            && self.state().volumes.get(&old.id).is_none_or(|new| !new.can_be_undeleted())
+        {
+            let message = format!("deleted volume {} can no longer be undeleted", old.name);
+            return vec![loss_of(&**old, "undelete", message)];
+        }
+
         if let Change::Provider(Row::Delete(id)) = change {
             return before
                 .providers

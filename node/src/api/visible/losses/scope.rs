@@ -99,18 +99,22 @@ impl std::fmt::Display for Selection<'_> {
 
 fn firewall_widening(old: &FirewallSpec, new: &FirewallSpec) -> Option<String> {
     let accepts_all = |spec: &FirewallSpec| spec.from.is_none() && spec.from_prefixes.is_empty();
+    let mut changes = Vec::new();
+
     if accepts_all(new) && !accepts_all(old) {
-        return Some("accepts every source".to_owned());
-    }
-    if new.ports.is_empty() && !old.ports.is_empty() {
-        return Some("opens all ports".to_owned());
+        changes.push("accepts every source".to_owned());
     }
     if let Some((old, new)) = old.from.as_ref().zip(new.from.as_ref())
         && Selection(None, old).is_widened_by(Selection(None, new))
     {
-        return Some(format!("lets in {}", Selection(None, new)));
+        changes.push(format!("lets in {}", Selection(None, new)));
     }
-    Selection(None, &old.to).widening(Selection(None, &new.to))
+    if new.ports.is_empty() && !old.ports.is_empty() {
+        changes.push("opens all ports".to_owned());
+    }
+    changes.extend(Selection(None, &old.to).widening(Selection(None, &new.to)));
+
+    (!changes.is_empty()).then(|| changes.join(" and "))
 }
 
 fn member_widening(old: &Member, new: &Member) -> Option<String> {

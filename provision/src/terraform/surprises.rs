@@ -1,0 +1,65 @@
+//! Warnings about what a configuration leaves out. The cluster cannot give them, since it gets only the values.
+
+use serde_json::Value;
+
+use super::{Warning, value::is_absent};
+use crate::{Attribute, Change, Kind, Shape, Values, get, text};
+
+/// Warns of a default that differs from that of the command line, or that the command line would refuse.
+pub(super) fn of_new_object(kind: &Kind, config: &Values) -> Option<Warning> {
+    let lacks = |names: &[&str]| names.iter().all(|name| get(config, name).is_null());
+    let (effect, remedy) = match kind.name.as_str() {
+        "vm" if text(config, "os") == "windows" && lacks(&["firmware", "tpm"]) => (
+            "gets a BIOS and no TPM",
+            "Windows 11 needs `firmware = \"uefi-secure\"`, `tpm = true` and `hardware_version = 2`.",
+        ),
+        "vm-group" if lacks(&["min", "schedule"]) => {
+            ("may have no VM", "`min` is 0 unless you set it.")
+        }
+        "firewall" if lacks(&["from", "from_prefixes", "ports"]) => {
+            ("accepts every source on all ports", "Set `from`, `from_prefixes` or `ports`.")
+        }
+        _ => return None,
+    };
+    Some((format!("{} {effect}", kind.describe(config)), remedy.to_owned()))
+}
+
+/// Warns of the objects that arrive without any key. Terraform drops the keys that a schema lacks, and says nothing.
+pub(super) fn empty_objects<'a>(
+    attributes: impl Iterator<Item = &'a Attribute>,
+    config: &Values,
+) -> Vec<Warning> {
+    let is_empty = |attribute: &&Attribute| {
+        let fields = get(config, &attribute.name).as_object();
+        matches!(attribute.shape, Shape::Object(_))
+            && !attribute.input.secret
+            && fields.is_some_and(|fields| fields.values().all(Value::is_null))
+    };
+
+    let warnings = attributes.filter(is_empty).map(|attribute| {
+        let keys: Vec<_> = attribute.inputs().map(|field| format!("`{}`", field.name)).collect();
+        let summary = format!("`{}` has none of its keys, so it sets no limit", attribute.name);
+        (summary, format!("Terraform drops unknown keys. It knows {}.", keys.join(", ")))
+    });
+    warnings.collect()
+}
+
+/// Warns of the encryption and the sizes that an object has got by other means, and that its successor lacks.
+pub(super) fn not_inherited(kind: &Kind, current: &Values, config: &Values) -> Vec<Warning> {
+    let current = kind.complete(current);
+    let is_lost = |attribute: &&Attribute| {
+        let Attribute { name, input, .. } = attribute;
+        input.chosen
+            && input.change == Change::Grows
+            && get(config, name).is_null()
+            && !is_absent(get(&current, name))
+    };
+
+    let warnings = kind.inputs().filter(is_lost).map(|Attribute { name, .. }| {
+        let value = get(&current, name);
+        let summary =
+            format!("The successor of {} lacks `{name} = {value}`", kind.describe(&current));
+        (summary, "To keep it, add it to the file.".to_owned())
+    });
+    warnings.collect()
+}
