@@ -189,7 +189,7 @@ def test_changes_by_hand_destroy_no_other_vm(tofu):
     novacron("vm-group update web --image next")
     text = words(tofu.apply(resources, {"vm.db": "update"}))
     assert "`template` of vm-group web was changed by others" in text
-    assert "`until` of VM db was changed by others" in text
+    assert "`until` of VM other was changed by others" in text
 
     tofu.plan(resources | {"vm_group.web": group | {"min": 1}})
     assert "VM group web shrinks from 2 to 1" in words(tofu.text)
