@@ -25,7 +25,7 @@ const POLICY: &str = "backup-policy set hourly --snapshots --every 1h";
 async fn during_snapshot(command: &str) -> (Lab, Shell, Arc<Script>) {
     let script = Script::new();
     let hook = script.clone();
-    let lab = Lab::start_with_hook(2, 1, Arc::new(move |host| hook.wrap(host))).await;
+    let lab = Lab::start_with_hook(2, 2, Arc::new(move |host| hook.wrap(host))).await;
     let shell = Shell::new(&lab);
 
     lab.create_image("tiny").await;
@@ -112,7 +112,8 @@ async fn migration_waits_until_the_host_has_dropped_a_snapshot() {
     assert_eq!(notice, "waiting for an automatic snapshot, backup or check");
 
     script.release();
-    assert!(patient.wait().unwrap().success());
+    let progress: Vec<_> = errors.map(Result::unwrap).collect();
+    assert!(patient.wait().unwrap().success(), "{progress:?}");
     lab.cluster.stop().await;
 }
 
