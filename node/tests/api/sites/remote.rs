@@ -131,10 +131,10 @@ async fn arriving_volume_replaces_its_deleted_older_copy() {
         ("volume delete data -p shop", 0, "brings it back"),
     ]);
 
-    ber.shell.check(&[
-        ("vm activate web -p shop", 0, ""),
-        ("vm migrate web -p shop --to muc", 0, "migrated"),
-    ]);
+    // The migration is refused until the other cluster has learnt of the activation.
+    ber.shell.ok("vm activate web -p shop");
+    ber.await_output("vm migrate web -p shop --to muc --dry-run", "can be migrated").await;
+    ber.shell.check(&[("vm migrate web -p shop --to muc", 0, "migrated")]);
     muc.shell.check(&[
         ("volume list -p shop -o csv --columns name,vm", 0, "data,web"),
         ("volume undelete data -p shop --name old", 4, "no deleted volume"),
