@@ -70,6 +70,10 @@ async fn plan_ignores_an_automatic_snapshot() {
     let (_, plan) = rest(&lab, Method::POST, "/v1/vms:plan", Some(body)).await;
     assert_eq!(plan["vms"][0]["action"], "update", "{plan}");
 
+    let body = json!({"calls": [{"method": "RebuildVm", "request": r#"{"name": "web"}"#}]});
+    let (_, plan) = rest(&lab, Method::POST, "/v1/changes:plan", Some(body)).await;
+    assert_ne!(plan["results"][0]["refusal"]["reason"], "VM_BUSY", "{plan}");
+
     script.release();
     lab.cluster.stop().await;
 }

@@ -16,7 +16,9 @@ pub(super) struct StateCopy {
 
 impl CallerStore {
     /// Returns a store that reads this view, and keeps the effects of dry runs in it.
-    pub(in crate::api) fn with_copy(&self, view: CallerView) -> CallerStore {
+    pub(in crate::api) fn with_copy(&self, mut view: CallerView) -> CallerStore {
+        view.skip_automatic_snapshots();
+
         let copy = StateCopy { finished: Revision::from_u64(view.revision()), view };
         CallerStore { store: self.store.clone(), copy: Some(Arc::new(Mutex::new(copy))) }
     }

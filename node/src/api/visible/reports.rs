@@ -17,6 +17,16 @@ use domain::{
 use super::CallerView;
 
 impl CallerView {
+    /// Ends all automatic snapshots in this copy of the state only. The real calls would wait for them.
+    pub(in crate::api) fn skip_automatic_snapshots(&mut self) {
+        let operations = self.state().unfinished_operations();
+        let snapshots = operations.filter(|operation| operation.kind == Kind::Snapshot);
+
+        for vm in snapshots.filter_map(|operation| operation.vm()).collect::<Vec<_>>() {
+            self.skip_automatic_snapshot(vm);
+        }
+    }
+
     /// Applies the reports that would end the operations which have begun after `since`, to this copy of the state only.
     /// Returns whether one of them is left, because it takes more than a report.
     pub(in crate::api) fn finish_operations(&mut self, since: Revision) -> bool {
