@@ -46,7 +46,7 @@ test("a recovery key whose response is lost is reported as lost", async () => {
   const page = await browser.visit("/settings/secrets");
   let lost = 0;
   await page.route("**/v1/data-key", async (route) => {
-    if (route.request().method() !== "POST" || lost++) return route.continue();
+    if (!route.request().postDataJSON()?.mutation.requestId || lost++) return route.continue();
     await route.fetch();
     await route.abort();
   });

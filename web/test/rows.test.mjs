@@ -83,14 +83,14 @@ test("a click does nothing when another row has come under the mouse", async () 
 test("after a dialog the focus returns to what opened it, also if its row has moved", async () => {
   for (const name of ["m", "n"]) await call(cluster, "POST", "/v1/projects/default/volumes", { name, sizeMib: 10 });
   const page = await browser.visit("/volumes");
-  const grow = (name) => page.getByRole("row", { name }).getByRole("button", { name: "Grow" });
-  await grow(/^n /).click();
-  await page.getByRole("dialog", { name: "Grow n" }).waitFor();
+  const change = (name) => page.getByRole("row", { name }).getByRole("button", { name: "Change" });
+  await change(/^n /).click();
+  await page.getByRole("dialog", { name: "Change the volume n" }).waitFor();
   await call(cluster, "POST", "/v1/projects/default/volumes", { name: "a", sizeMib: 10 });
   await page.locator("tr", { hasText: /^a/ }).waitFor({ state: "attached" });
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  await becomes(() => grow(/^n /).evaluate((button) => button === document.activeElement), true);
+  await becomes(() => change(/^n /).evaluate((button) => button === document.activeElement), true);
 
   await page.goto(`${browser.address}/vms/default/select-10`);
   const stop = page.getByRole("button", { name: "Stop" });
