@@ -122,10 +122,9 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
       await fill(dialog, fields);
       await dialog.locator("code", { hasText: says }).waitFor();
       await steps.run(dialog, "--help");
-      const send = dialog.getByRole("button", { name: sends, exact: true });
-      await send.click();
+      await dialog.getByRole("button", { name: sends, exact: true }).click();
       // The form stays open until the request is accepted.
-      await send.waitFor({ state: "detached" });
+      await dialog.locator("form").waitFor({ state: "detached" });
     }
     await (shows ? page.getByText(shows).first().waitFor() : place.waitFor({ state: "detached" }));
   });
