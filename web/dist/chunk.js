@@ -630,6 +630,7 @@ var common = {
     save: "Save",
     delete: "Delete",
     busy: "One moment…",
+    restored: "This form has edits that you made earlier and did not save. Cancel discards them.",
     kept: "I have stored it",
     download: (file) => `Download ${file}`,
     confirm: (name) => `Type “${name}” to confirm`,

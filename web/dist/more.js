@@ -2751,12 +2751,13 @@ var filled = (fields2, typed) => ({ ...Object.fromEntries(fields2.map(({ name: n
 function useDraft(form, preset) {
   const [key] = s(() => `draft:${location.pathname}${location.search} ${form}`);
   const [typed, setTyped] = s(() => preset ?? stored(key));
+  const [isRestored] = s(!preset && Object.keys(typed).length > 0);
   const set3 = ({ name: name2, kind, value: first = "" }, value) => {
     const put = ({ [name2]: _2, ...others }) => value === first ? others : { ...others, [name2]: value };
     setTyped(put);
-    if (kind !== "secret" && kind !== "file") sessionStorage.setItem(key, JSON.stringify(put(stored(key))));
+    if (form && kind !== "secret" && kind !== "file") sessionStorage.setItem(key, JSON.stringify(put(stored(key))));
   };
-  return { typed, set: set3, discard: () => sessionStorage.removeItem(key) };
+  return { typed, isRestored, set: set3, discard: () => sessionStorage.removeItem(key) };
 }
 
 // src/ui/groups.tsx
@@ -2769,8 +2770,8 @@ var Groups = ({ groups: groups2, values, input }) => a($, { children: groups2.ma
 ) });
 
 // src/ui/action-dialog.tsx
-function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, danger, confirm, large, disabled, edits, fields: first = [], groups: groups2 = [], preset, preview, command: command3, run, children }) {
-  const { typed, set: set3, discard } = useDraft(title3, preset);
+function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, danger, confirm, large, disabled, edits, fields: first = [], groups: groups2 = [], subject = "", preset, preview, command: command3, run, children }) {
+  const { typed, isRestored, set: set3, discard } = useDraft(danger ? void 0 : `${title3} ${subject}`, preset);
   const all = [{ id: "", title: "", fields: first }, ...groups2];
   const values = filled(all.flatMap((group) => group.fields), typed);
   const visible = all.map((group) => ({ ...group, fields: group.fields.filter(({ when }) => when?.(values) ?? true) })).filter((group) => group.fields.length);
@@ -2817,6 +2818,7 @@ function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, 
   );
   return a(Dialog, { title: title3, large: large || groups2.length > 0, onClose: cancel2, children: a("form", { onSubmit: submit, children: [
     children,
+    isRestored && a("p", { class: "wrong", role: "status", children: text.form.restored }),
     a(Groups, { groups: visible, values, input }),
     preview?.(values),
     confirm && a(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, autofocus: onlyChecks, current: confirmation, onChange: setConfirmation }),
@@ -3534,7 +3536,7 @@ function EditDialog(props) {
     const named3 = object && { ...object, id: void 0 };
     return commandOf({ kind, form, values, edits, key: named3 ?? keyOf(kind, values), request: requestOf(props, named3, values, edits) });
   };
-  return a(ActionDialog, { title: title3, verb: verb2, large, fields: first?.fields, groups: groups2, preset, preview, command: command3, run, children });
+  return a(ActionDialog, { title: title3, subject: JSON.stringify([object?.project, object?.id ?? object?.name]), verb: verb2, large, fields: first?.fields, groups: groups2, preset, preview, command: command3, run, children });
 }
 var edit = (props) => openDialog(a(EditDialog, { ...props }));
 

@@ -73,6 +73,7 @@ test("a draft survives a reload, but not Cancel or a new sign-in", async () => {
   await page.reload();
   await open();
   assert.deepEqual([await cpus.inputValue(), await memory.inputValue()], ["7", "3G"]);
+  await dialog.getByText("edits that you made earlier").waitFor();
   await dialog.getByRole("button", { name: "Cancel" }).click();
   await open();
   assert.equal(await cpus.inputValue(), String(spec.vcpus));

@@ -73,6 +73,22 @@ test("a deletion names its losses first, and a change of many VMs asks once", as
   await page.getByRole("status").getByText("Labels of 2 VMs: done").waitFor();
 });
 
+test("an abandoned edit returns only for its own object, and says so", async () => {
+  await api("POST", "/v1/projects", { name: "other" });
+  for (const project of ["default", "other"]) await api("POST", `/v1/projects/${project}/volumes`, { name: "same", sizeMib: 100 });
+  const page = await browser.visit("/volumes");
+  const change = (project, fields) => fill(button(page.getByRole("row").filter({ hasText: project }), "Change"), fields);
+
+  await change("other", { Size: "9G" });
+  await page.reload();
+  assert.equal(await (await change("default", {})).getByLabel("Size").inputValue(), "100M");
+
+  await page.reload();
+  const dialog = await change("other", {});
+  await dialog.getByText("edits that you made earlier").waitFor();
+  assert.equal(await dialog.getByLabel("Size").inputValue(), "9G");
+});
+
 test("a warning is shown before the change", async () => {
   const page = await browser.visit("/policies", { reviews: true });
   await send(await fill(button(page, "New policy"), { Name: "wide" }));

@@ -6077,10 +6077,10 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description restart_needed, rollout, cluster_wide, managed, disks, purge or reboot. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. managed: Terraform manages the VM. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. Only a dry run has the last three.
+             * @description restart_needed, rollout, cluster_wide, managed, disks, purge, reboot, detach, expiry, unprotected or unplaceable. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
              * @enum {string}
              */
-            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "disks" | "purge" | "reboot";
+            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable";
         };
         WatchResponse: {
             /** Format: uint64 */

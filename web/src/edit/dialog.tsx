@@ -147,7 +147,7 @@ export function EditDialog(props: EditProps) {
   };
 
   return (
-    <ActionDialog title={title} verb={verb} large={large} fields={first?.fields} groups={groups} preset={preset} preview={preview} command={command} run={run}>
+    <ActionDialog title={title} subject={JSON.stringify([object?.project, object?.id ?? object?.name])} verb={verb} large={large} fields={first?.fields} groups={groups} preset={preset} preview={preview} command={command} run={run}>
       {children}
     </ActionDialog>
   );

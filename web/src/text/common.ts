@@ -171,6 +171,7 @@ export const common = {
     save: "Save",
     delete: "Delete",
     busy: "One moment…",
+    restored: "This form has edits that you made earlier and did not save. Cancel discards them.",
     kept: "I have stored it",
     download: (file: string) => `Download ${file}`,
     confirm: (name: string) => `Type “${name}” to confirm`,

@@ -30,6 +30,8 @@ interface Props {
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
+  /** Identifies the object, if the title and the page's address do not. */
+  subject?: string;
   /** Values that the form opens with as if the user had typed them. */
   preset?: Values;
   /** Shows the effect of the current values below the fields. */
@@ -43,8 +45,9 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, disabled, edits, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
-  const { typed, set, discard } = useDraft(title, preset);
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, disabled, edits, fields: first = [], groups = [], subject = "", preset, preview, command, run, children }: Props) {
+  // An option that destroys something must be chosen each time.
+  const { typed, isRestored, set, discard } = useDraft(danger ? undefined : `${title} ${subject}`, preset);
   const all = [{ id: "", title: "", fields: first }, ...groups];
   const values = filled(all.flatMap((group) => group.fields), typed);
   const visible = all.map((group) => ({ ...group, fields: group.fields.filter(({ when }) => when?.(values) ?? true) })).filter((group) => group.fields.length);
@@ -95,6 +98,11 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
     <Dialog title={title} large={large || groups.length > 0} onClose={cancel}>
       <form onSubmit={submit}>
         {children}
+        {isRestored && (
+          <p class="wrong" role="status">
+            {text.form.restored}
+          </p>
+        )}
         <Groups groups={visible} values={values} input={input} />
         {preview?.(values)}
         {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required autofocus={onlyChecks} current={confirmation} onChange={setConfirmation} />}
