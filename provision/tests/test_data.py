@@ -203,6 +203,18 @@ def test_successor_that_lacks_encryption_is_announced(tofu):
     assert "The successor of VM db lacks `encrypt = true`" in words(tofu.text)
 
 
+def test_volume_that_the_file_keeps_is_not_deleted_with_its_vm(tofu):
+    tofu.apply(IMAGE | {"vm.db": VM, "volume.data": VOLUME | {"delete_with_vm": True}})
+    replaced = IMAGE | {"vm.db": VM | {"user_data": "#!/two"}, "volume.data": VOLUME}
+    tofu.write(replaced)
+    assert "volume data would be deleted with VM db" in fails(tofu, "apply", "-auto-approve")
+
+    before = ids()["volume"]
+    tofu.apply(IMAGE | {"vm.db": VM, "volume.data": VOLUME})
+    tofu.apply(replaced)
+    assert ids()["volume"] == before
+
+
 def test_protection_fails_the_plan(tofu):
     resources = IMAGE | {"vm.db": {**VM, "deletion_protection": True}, "volume.data": VOLUME}
     tofu.apply(resources)
@@ -243,13 +255,14 @@ def test_replacement_is_announced_and_can_be_undone(tofu):
             "vm.db": VM,
             "vm.re": {**VM, "name": "re", "on_image_change": "rebuild"},
             "volume.data": VOLUME,
+            "volume.logs": VOLUME | {"name": "logs"},
         }
 
     tofu.apply(config("january"))
     old, host = get("vm get db")["id"], get("volume get data")["host"]
     novacron(f"host cordon {host}")
     actions = {"image.os": "delete-create", "vm.db": "delete-create", "vm.re": "update", "volume.data": "update"}
-    assert tofu.plan(config("february")) == actions
+    assert tofu.plan(config("february")) == actions | {"volume.logs": "update"}
     for warning in "VM db is replaced", "volume data is detached from VM db", "vm undelete db", "VM re is rebuilt":
         assert warning in words(tofu.text)
 

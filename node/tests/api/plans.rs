@@ -30,6 +30,7 @@ async fn start() -> (Lab, Shell) {
         "address pool set office --range 192.0.2.10-192.0.2.19 --quota default=2",
         "address create ip --pool office --vm db",
         "firewall create pg --to app=pg --port 5432",
+        "backup-policy set hourly --snapshots -l app=none --keep-last 5",
         "migration-policy set slow -l app=db --bandwidth 100",
         "vm-group create pool --image tiny --memory 64M --min 1 --max 1",
     ] {
@@ -77,6 +78,10 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
     };
     let rule = json!({"signal": "vm-down", "test": "above", "labels": {"app": "db"}});
     let template = json!({"image": "tiny", "vcpus": 2, "memoryMib": 64});
+    let keep = |last: u32| {
+        let policy = json!({"labels": {"app": "none"}, "keep": {"last": last}});
+        ("SetBackupPolicy", json!({"backupPolicy": "hourly", "policy": policy}))
+    };
     let big = json!({"image": "tiny", "vcpus": 1, "memoryMib": 1 << 21});
     let unprotect = json!({"vm": "safe", "spec": {}, "updateMask": "spec.deletion_protection"});
     let taken_along = "db disks, db managed, ip vm, kept vm, scratch data";
@@ -87,6 +92,7 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
         (vec![delete("db"), create("db", "tniy")], vec![taken_along, "INVALID"]),
         (vec![("CreateVm", json!({"name": "big", "spec": big}))], vec!["big unplaceable"]),
         (vec![("UpdateVm", unprotect)], vec!["safe unprotected"]),
+        (vec![keep(9), keep(6)], vec!["", "hourly snapshots"]),
         (vec![delete("safe")], vec!["DELETION_PROTECTED"]),
         (vec![detach("guarded")], vec!["DELETION_PROTECTED"]),
         (

@@ -124,7 +124,7 @@ impl Apply<'_> {
         let key = identity::key(kind, prior, &self.private);
         let read = async || {
             let object = cluster.read(kind, &key).await?;
-            object.with_context(|| format!("{} was deleted; plan again", kind.describe(prior)))
+            object.with_context(|| was_deleted(kind, prior))
         };
 
         let private = self.private.clone();
@@ -133,8 +133,16 @@ impl Apply<'_> {
         let changed = difference.attributes(&cluster, self.run).await;
         let current = read().await?;
         let pending = difference.pending(&cluster, &current, &changed).await;
-        let mut outcome =
-            cluster.run(&difference.calls(&cluster, &current, &pending).await).await?;
+
+        // Another volume of that host may have sent the VM there meanwhile.
+        if let Some((migration, _)) = difference.migration(&cluster, &current).await
+            && let Err(error) = cluster.run(&[migration]).await
+            && difference.migration(&cluster, &current).await.is_some()
+        {
+            return Err(error);
+        }
+
+        let mut outcome = cluster.run(&difference.calls(&current, &pending)).await?;
 
         if vm::may_restart(&planned) {
             outcome.warnings.retain(|warning| warning.what != "restart_needed");
@@ -186,6 +194,16 @@ impl Apply<'_> {
         resolve(&mut state, &actual.into());
         self.state = state.as_object().cloned();
     }
+}
+
+fn was_deleted(kind: &Kind, prior: &Values) -> String {
+    let subject = kind.describe(prior);
+    if *get(prior, "delete_with_vm") == true {
+        return format!(
+            "{subject} was deleted with its VM. `novacron vm undelete` brings both back; the next apply creates an empty one"
+        );
+    }
+    format!("{subject} was deleted; plan again")
 }
 
 fn is_in_response(kind: &Kind, name: &str) -> bool {

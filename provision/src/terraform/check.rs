@@ -110,8 +110,11 @@ impl Planner<'_> {
         let is_known = |attribute: &&Attribute| !has_unknown(get(wanted, &attribute.name));
         let checked: Vec<_> = pending.iter().copied().filter(is_known).collect();
 
+        let (migration, notice) = difference.migration(self.cluster, current).await.unzip();
+        let mut calls: Vec<_> =
+            migration.into_iter().chain(difference.calls(current, &checked)).collect();
+
         // Some calls send the whole object.
-        let mut calls = difference.calls(self.cluster, current, &checked).await;
         calls.retain(|call| !call.fields.values().any(has_unknown));
         let mut run = self.cluster.dry_run(&calls, Some((kind, current))).await?;
 
@@ -122,10 +125,7 @@ impl Planner<'_> {
             run.outcome.warnings.retain(|warning| warning.what != "restart_needed");
         }
         warnings.extend(self::warnings(self.cluster, &run.outcome));
-
-        if let Some((_, migration)) = difference.migration(self.cluster, current).await {
-            warnings.push((migration, String::new()));
-        }
+        warnings.extend(notice.map(|notice| (notice, String::new())));
 
         let refusal = run.refusals.first().filter(|refusal| {
             refusal.is_certain

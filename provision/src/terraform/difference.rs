@@ -124,19 +124,12 @@ impl Difference<'_> {
     }
 
     /// Returns the calls that give the object its `pending` attributes.
-    pub(super) async fn calls(
-        &self,
-        cluster: &Cluster<'_>,
-        current: &Values,
-        pending: &[&'static Attribute],
-    ) -> Vec<Call> {
+    pub(super) fn calls(&self, current: &Values, pending: &[&'static Attribute]) -> Vec<Call> {
         let wanted = self.wanted_of(current);
         let (rebuilt, others): (Vec<&Attribute>, Vec<&Attribute>) =
             pending.iter().partition(|attribute| vm::rebuilds(self.state, attribute));
 
-        let mut calls =
-            Vec::from_iter(self.migration(cluster, current).await.map(|(call, _)| call));
-        calls.extend(self.kind.changes(current, &wanted, &others));
+        let mut calls = self.kind.changes(current, &wanted, &others);
         calls.extend(vm::rebuild(self.kind, current, &wanted, &rebuilt));
         calls
     }

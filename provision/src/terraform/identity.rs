@@ -105,7 +105,7 @@ pub(super) async fn keeps_origin(
         Some(Fate::Changed(id)) if id == origin => true,
         // A snapshot goes with its VM.
         Some(Fate::Replaced(id)) => id == origin && kind.name != "snapshot",
-        Some(Fate::Created | Fate::Deleted) => false,
+        Some(Fate::Created | Fate::Deleted(_)) => false,
         Some(Fate::Changed(_)) | None => {
             let vm = read_vm(cluster, state, vm).await;
             vm.is_some_and(|vm| ids(&vm).any(|id| id == origin))

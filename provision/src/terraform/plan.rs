@@ -87,8 +87,26 @@ impl Planner<'_> {
             None => Vec::new(),
         };
 
-        self.run.record(self.kind, prior, Fate::Deleted);
+        self.run.record(self.kind, prior, Fate::Deleted(text(prior, "id").to_owned()));
         Ok(Plan { warnings, ..Plan::default() })
+    }
+
+    /// Refuses to plan the update of a volume that the file keeps, but that its VM would take along. Terraform deletes the
+    /// VM before it updates the volume.
+    fn ensure_outlives_vm(&self, current: &Values, wanted: &Values) -> Result<(), Invalid> {
+        let is_kept_too_late = *get(current, "delete_with_vm") == true
+            && (get(wanted, "delete_with_vm").is_null()
+                || has_unknown(get(wanted, "delete_with_vm")));
+        if !is_kept_too_late || !self.run.destroys(text(current, "vm_id")) {
+            return Ok(());
+        }
+
+        Err(Invalid(format!(
+            "{} would be deleted with VM {}, since it still has `delete_with_vm`; first apply the file without the \
+             change that destroys the VM",
+            self.kind.describe(current),
+            text(current, "vm")
+        )))
     }
 
     async fn update(&self, prior: &Values, config: &Values) -> Result<Plan> {
@@ -119,6 +137,7 @@ impl Planner<'_> {
         }
 
         if causes.is_empty() {
+            self.ensure_outlives_vm(&current, &wanted)?;
             ensure_growth(difference, &current, &pending)?;
             vm::forget_addresses(kind, prior, &mut planned);
             warnings.extend(self.check_update(difference, &current, &pending).await?);

@@ -18,7 +18,8 @@ pub(super) enum Fate {
     Replaced(String),
     /// It keeps this id, even if it gets its name only in this run.
     Changed(String),
-    Deleted,
+    /// The object with this id is deleted.
+    Deleted(String),
 }
 
 /// An object's kind, name and project.
@@ -42,7 +43,7 @@ impl Run {
         let key = key(kind, object);
 
         // Another resource may take the name of a deleted one.
-        if fate != Fate::Deleted || !objects.contains_key(&key) {
+        if !matches!(fate, Fate::Deleted(_)) || !objects.contains_key(&key) {
             objects.insert(key, fate);
         }
     }
@@ -50,6 +51,13 @@ impl Run {
     /// Returns what the run does with the VM that has this name, or gets it.
     pub(super) fn vm(&self, project: &str, name: &str) -> Option<Fate> {
         self.objects().get(&("vm", name.to_owned(), project.to_owned())).cloned()
+    }
+
+    /// Whether the run deletes or replaces the object with this id.
+    pub(super) fn destroys(&self, id: &str) -> bool {
+        let is_it =
+            |fate: &Fate| matches!(fate, Fate::Deleted(old) | Fate::Replaced(old) if old == id);
+        !id.is_empty() && self.objects().values().any(is_it)
     }
 
     /// Whether the refusal of a change to `object` names another object that the run changes first.

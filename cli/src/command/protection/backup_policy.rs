@@ -183,8 +183,11 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         is_new_enough?;
     }
 
+    // Nodes of 0.1.0 do not report this loss.
     let mut question = Question::IfLosses;
-    if let Some(warning) = old.as_ref().and_then(|old| loss_warning(old, &policy)) {
+    if let Some(warning) = old.as_ref().and_then(|old| loss_warning(old, &policy))
+        && session.ensure_protocol("", Feature::VolumeUndelete.protocol()).await.is_err()
+    {
         eprintln!("warning: {warning}");
         question = Question::Continue;
     }

@@ -2,6 +2,7 @@
 
 mod deletion;
 mod new_vm;
+mod retention;
 mod scope;
 
 use std::{
@@ -82,6 +83,7 @@ impl CallerView {
         for change in &event.changes {
             losses.extend(self.taken_along(before, change, &outcome.kind));
             losses.extend(self.scope_loss(before, change));
+            losses.extend(self.retention_loss(before, change));
             outcome.warnings.extend(self.warnings(before, change));
             if run == Run::Dry {
                 outcome.warnings.extend(self.announcements(before, change));
