@@ -210,7 +210,7 @@ async fn vm_of_a_lost_host_is_restored_elsewhere_and_in_a_new_cluster() {
     // The commands of docs/protection/vm-backups.md, "A host is lost".
     lab.run(&format!("host confirm-dead {lost}"));
     lab.run("backup test db --console-text GUEST-UP");
-    for line in ["vm delete db --now", "volume delete data", "backup restore db --network"] {
+    for line in ["vm delete db --now", "volume delete data --now", "backup restore db --network"] {
         lab.run(line);
     }
     let found = lab.await_found("db", 0).await;

@@ -120,7 +120,7 @@ async fn every_server_comes_back_as_it_was() {
     lab.restore_cluster(&store).await;
     for vm in VMS {
         lab.run(&format!("vm delete {vm} --now"));
-        lab.run(&format!("volume delete {vm}-data"));
+        lab.run(&format!("volume delete {vm}-data --now"));
         lab.run(&format!("backup restore {vm} --network"));
     }
     // Beside the original it gets other addresses, and nothing else changes.
