@@ -161,8 +161,8 @@ async fn invalid_requests_get_specific_errors() {
     };
     // Etag 1 is out of date. Etag 0, below, skips the comparison.
     assert_eq!(reason_and_message(send(update(1, spec()).await).await).0, "ETAG_MISMATCH");
-    let moved = v1::VmSpec { host: "host-0001".to_owned(), ..spec() };
-    assert_eq!(reason_and_message(send(update(0, moved).await).await).0, "FIELD_IMMUTABLE");
+    let seeded = v1::VmSpec { user_data: "#!/bin/sh\n".to_owned(), ..spec() };
+    assert_eq!(reason_and_message(send(update(0, seeded).await).await).0, "FIELD_IMMUTABLE");
 
     // Page tokens belong to their list.
     for n in 0..5 {

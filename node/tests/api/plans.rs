@@ -103,7 +103,7 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
             vec![("DeleteVm", json!({"vm": "db", "now": true}))],
             vec!["db managed, db purge, ip vm, kept vm, scratch data"],
         ),
-        (vec![("RebuildVm", json!({"name": "safe"}))], vec!["safe disks, safe reboot"]),
+        (vec![("RebuildVm", json!({"name": "db"}))], vec!["db disks, db reboot"]),
         (vec![grow("db"), grow("db")], vec!["db managed, db restart_needed", ""]),
         (
             vec![(

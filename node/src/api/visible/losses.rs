@@ -84,7 +84,7 @@ impl CallerView {
             losses.extend(self.taken_along(before, change, &outcome.kind));
             losses.extend(self.scope_loss(before, change));
             losses.extend(self.retention_loss(before, change));
-            outcome.warnings.extend(self.warnings(before, change));
+            outcome.warnings.extend(self.warnings(before, change, &outcome.kind));
             if run == Run::Dry {
                 outcome.warnings.extend(self.announcements(before, change));
             }

@@ -7,7 +7,7 @@ use domain::{
     Registered, State,
     event::Change,
     operation::{Kind, Operation},
-    table::Row,
+    table::{Resource, Row},
     vm::{Vm, needs_restart},
     vm_group::VmGroup,
     volume::Volume,
@@ -22,12 +22,15 @@ pub(super) const WARNINGS_MAX: usize = 100;
 const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");
 
 impl CallerView {
-    /// Returns the warnings about a changed row. This view has the state after the change.
-    pub(super) fn warnings(&self, before: &State, change: &Change) -> Vec<v1::Warning> {
+    /// Returns the warnings about a changed row. This view has the state after the change. `kind` is that of the object
+    /// which the call names.
+    pub(super) fn warnings(&self, before: &State, change: &Change, kind: &str) -> Vec<v1::Warning> {
         if let Change::Vm(Row::Put(new)) = change
             && let Some(old) = before.vms.get(&new.id).filter(|_| self.sees_row(&**new))
         {
+            // Advice that resizes a VM also restarts it.
             let restart = restart_needed((before, old), (self.state(), new));
+            let restart = restart.filter(|_| kind == Vm::KIND);
             return restart.into_iter().chain(managed(old, new)).collect();
         }
 
@@ -224,7 +227,8 @@ fn restart_needed(
     (before, old): (&State, &Vm),
     (after, new): (&State, &Vm),
 ) -> Option<v1::Warning> {
-    if old.spec == new.spec || !has_guest(after, new) {
+    // Only a change for the next start makes a new generation. Most updates can skip the costly conversion.
+    if old.generation == new.generation || !has_guest(after, new) {
         return None;
     }
 
