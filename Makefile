@@ -27,7 +27,7 @@ smoke: ## Run a handful of tests with real guests and a real browser; needs root
 	scripts/smoke
 
 .PHONY: long
-long: ## Run all tests, for hours; needs root. NAME=… selects a group or a scenario (see `scripts/long --list`), or a part of a test's name. SEED=…
+long: ## Run the long tests, for hours; needs root. NAME=… selects a group or a scenario (see `scripts/long --list`), or a part of a test's name. SEED=…
 	scripts/long $(NAME)
 
 .PHONY: chaos

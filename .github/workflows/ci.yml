@@ -17,6 +17,9 @@ jobs:
       # The labs need namespaces, loop devices and cgroups.
       options: --privileged --init --cgroupns=host --volume /dev:/dev
     timeout-minutes: 90
+    # A new release of Rust brings new lints, which must not fail an unrelated change.
+    env:
+      RUSTUP_TOOLCHAIN: 1.95.0
     steps:
       - uses: actions/checkout@v4
         with:
@@ -25,6 +28,7 @@ jobs:
           persist-credentials: false
       - run: |
           git config --global --add safe.directory "$PWD"
-          apt-get update && apt-get install -y --no-install-recommends nodejs npm python3-venv
+          apt-get update && apt-get install -y --no-install-recommends nodejs npm python3-venv systemd
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: taiki-e/install-action@nextest
       - run: .ci/run
