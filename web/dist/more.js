@@ -3536,7 +3536,9 @@ function EditDialog(props) {
     const named3 = object && { ...object, id: void 0 };
     return commandOf({ kind, form, values, edits, key: named3 ?? keyOf(kind, values), request: requestOf(props, named3, values, edits) });
   };
-  return a(ActionDialog, { title: title3, subject: JSON.stringify([object?.project, object?.id ?? object?.name]), verb: verb2, large, fields: first?.fields, groups: groups2, preset, preview, command: command3, run, children });
+  const fields2 = object ?? {};
+  const subject = JSON.stringify([fields2.project, fields2.id ?? fields2.name]);
+  return a(ActionDialog, { title: title3, subject, verb: verb2, large, fields: first?.fields, groups: groups2, preset, preview, command: command3, run, children });
 }
 var edit = (props) => openDialog(a(EditDialog, { ...props }));
 

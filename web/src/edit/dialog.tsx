@@ -146,8 +146,11 @@ export function EditDialog(props: EditProps) {
     return commandOf({ kind, form, values, edits, key: named ?? keyOf(kind, values), request: requestOf(props, named, values, edits) });
   };
 
+  const fields = (object ?? {}) as Record<string, unknown>;
+  const subject = JSON.stringify([fields.project, fields.id ?? fields.name]);
+
   return (
-    <ActionDialog title={title} subject={JSON.stringify([object?.project, object?.id ?? object?.name])} verb={verb} large={large} fields={first?.fields} groups={groups} preset={preset} preview={preview} command={command} run={run}>
+    <ActionDialog title={title} subject={subject} verb={verb} large={large} fields={first?.fields} groups={groups} preset={preset} preview={preview} command={command} run={run}>
       {children}
     </ActionDialog>
   );
