@@ -24,6 +24,13 @@ pub(super) fn is_origin(kind: &Kind, attribute: &Attribute) -> bool {
     origin_path(kind).is_some_and(|path| path[0] == attribute.name)
 }
 
+/// Whether the attribute has another name for the origin. Its id in place of its name is only another spelling.
+pub(super) fn is_renamed(kind: &Kind, attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
+    let is_id = |value: &Value| value.as_str().is_some_and(|id| id.parse::<uuid::Uuid>().is_ok());
+    let is_spelling = !attribute.input.refers.is_empty() && is_id(old) != is_id(new);
+    is_origin(kind, attribute) && old != new && !is_spelling
+}
+
 /// Returns the state as a key that survives a rename of the VM in it.
 pub(super) fn key(kind: &Kind, state: &Values, private: &Private) -> Values {
     let mut key = state.clone();

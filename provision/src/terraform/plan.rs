@@ -170,7 +170,7 @@ fn planned_state(difference: Difference, changed: &[&Attribute]) -> Values {
             attribute.secrets().iter().all(|(path, _)| at(&old, path) == at(&new, path));
         let is_adopted = private.is_imported && attribute.source == Source::Request;
         // The state needs the origin's present name, to tell a later edit from this one.
-        let is_renamed = identity::is_origin(kind, attribute) && get(&old, name) != get(&new, name);
+        let is_renamed = identity::is_renamed(kind, attribute, [get(&old, name), get(&new, name)]);
         let is_equal = has_same_secrets && !is_adopted && !is_renamed;
 
         // Terraform accepts the prior value unless one of them is null.
