@@ -1,4 +1,4 @@
-//! What a `set` or an `update` has changed. The object is read before and after the change, so the lines show what the
+//! The changes made by a `set` or an `update`. The object is read before and after the change, so the lines show what the
 //! cluster has stored, not what the command has sent.
 
 use std::sync::{MutexGuard, PoisonError};
@@ -18,7 +18,7 @@ use crate::{
 const FURTHER_INPUTS: [(&str, &str); 4] =
     [("host", "labels"), ("host", "description"), ("project", "paused"), ("provider", "prices")];
 
-/// Of a list or map with more items, only those that differ are printed.
+/// For a longer list or map, only the items that differ are printed.
 const ITEMS_MAX: usize = 5;
 
 /// An object as it was before the command's change.

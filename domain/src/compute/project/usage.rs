@@ -45,7 +45,7 @@ impl Usage {
         }
     }
 
-    /// The usage of a volume, attached or not. One that was kept at its deletion has none.
+    /// The usage of a volume, attached or not. A deleted volume whose files are kept uses nothing.
     pub(super) fn of_volume(volume: &Volume) -> Usage {
         let disk_mib = if volume.retention.is_some() { 0 } else { volume.size_mib.into() };
         Usage { disk_mib, ..Usage::default() }

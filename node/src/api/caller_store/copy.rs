@@ -27,7 +27,7 @@ impl CallerStore {
         self.copy.as_ref().map(|copy| copy.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Lets the next call of a plan see the state after a dry run. Outside of a plan it does nothing.
+    /// Keeps the state after a dry run for the plan's next call. Outside of a plan it does nothing.
     pub(in crate::api) fn keep_dry_run(&self, after: CallerView) {
         if let Some(mut copy) = self.copy() {
             copy.view = after;

@@ -138,7 +138,7 @@ impl CallerView {
     }
 
     fn fate_of_volume(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
-        // One that goes with its VM is a loss.
+        // A volume that is deleted with its VM is reported as a loss instead.
         let old = before.volumes.get(&new.id).filter(|old| old.attached.is_none())?;
         if old.deleting || !new.deleting || !self.sees_row(new) {
             return None;
