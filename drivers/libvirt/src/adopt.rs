@@ -23,6 +23,7 @@ use newtype_uuid::GenericUuid;
 use virt::{domain::Domain, sys};
 
 use crate::{
+    context::{HostFiles, Libvirt},
     disk::{self, qcow2, reconcile::sync, storage::VmMetadata},
     guest::{process::Process, xml},
     host::CallContext,
@@ -60,7 +61,7 @@ impl Records {
     }
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Looks up a domain by id, foreign or not.
     fn find_any_domain(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
         match self.connect()?.lookup_domain_by_uuid_string(&id.to_string()) {
@@ -85,16 +86,18 @@ impl CallContext {
             Err(_) => true,
         }
     }
+}
 
+impl CallContext {
     /// Claims a foreign domain. The record is `blank` (disks unwritten) only if the instance has no directory yet.
     fn claim_foreign(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
-        self.records.claim_foreign(id, fence, !self.directory(id).exists())
+        self.records.claim_foreign(id, fence, !self.files().directory(id).exists())
     }
 
     /// Raises the fence of an instance that is about to be released. If nothing was ever created for it, a domain with
     /// its id was only about to be adopted, and stays foreign.
     pub(crate) fn claim_to_release(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
-        if !self.records.has(id) && self.find_domain(id)?.is_none() {
+        if !self.records.has(id) && self.libvirt().find_domain(id)?.is_none() {
             return self.claim_foreign(id, fence);
         }
         self.records.claim(id, fence)
@@ -105,23 +108,24 @@ impl CallContext {
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {name_or_id}"));
         let domain = match name_or_id.parse::<VmId>() {
-            Ok(id) => self.find_any_domain(id)?,
-            Err(_) => match self.connect()?.lookup_domain_by_name(name_or_id) {
+            Ok(id) => self.libvirt().find_any_domain(id)?,
+            Err(_) => match self.libvirt().connect()?.lookup_domain_by_name(name_or_id) {
                 Ok(domain) => Some(domain),
                 Err(error) if is_no_domain(&error) => None,
-                Err(error) => return Err(self.failed(&error)),
+                Err(error) => return Err(self.libvirt().failed(&error)),
             },
         };
         let domain = domain.ok_or_else(missing)?;
-        let id = VmId::from_untyped_uuid(domain.uuid().map_err(|error| self.failed(&error))?);
-        if self.records.has(id) && self.is_instance(id, &domain) {
+        let id =
+            VmId::from_untyped_uuid(domain.uuid().map_err(|error| self.libvirt().failed(&error))?);
+        if self.records.has(id) && self.libvirt().is_instance(id, &domain) {
             return Err(missing());
         }
         self.describe_as_vm(id, &domain)
     }
 
     fn describe_as_vm(&self, id: VmId, domain: &Domain) -> Result<Adoptable, DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt().failed(&error);
         let desired = match domain.is_active().map_err(failed)? {
             false => Desired::Stopped,
             true if observe::is_paused(domain).map_err(failed)? => Desired::Paused,
@@ -158,7 +162,9 @@ impl CallContext {
             }
             // A domain that has disappeared meanwhile has no disks.
             let disks = live::disks(&domain).unwrap_or_default();
-            let is_shared = |file: &&String| disks.iter().any(|disk| disk.file == Path::new(file));
+            let is_shared = |file: &&String| {
+                disks.iter().any(|disk| disk.file.as_path() == Some(Path::new(file)))
+            };
             let name = domain.name().unwrap_or_default();
             let obstacle =
                 |file| format!("its disk {file} is also used by domain {name}; detach it there");
@@ -179,15 +185,15 @@ impl CallContext {
                 format!("the guest was not adopted: {reason}; delete the VM and adopt it again");
             Err(DriverError::new(ErrorKind::Permanent, message))
         };
-        let record = self.claim_foreign(id, launch.fence)?;
-        let Some(domain) = self.find_any_domain(id)? else {
+        let mut record = self.claim_foreign(id, launch.fence)?;
+        let Some(domain) = self.libvirt().find_any_domain(id)? else {
             return refuse("its domain no longer exists");
         };
         let adoptable = self.describe_as_vm(id, &domain)?;
         if let Some(reason) = adoptable.obstacles.first() {
             return refuse(reason);
         }
-        let directory = self.directory(id);
+        let directory = self.files().directory(id);
         let own = disk::own_disks(launch, &directory);
         if own.len() != adoptable.disk_paths.len() {
             return refuse("its disks have changed");
@@ -200,8 +206,7 @@ impl CallContext {
         sync(&self.instances_dir)?;
         let is_active = adoptable.desired != Desired::Stopped;
         let process = if is_active { Process::find_qemu(id) } else { None };
-        let starts = u32::from(is_active);
-        let record = Record { foreign: false, blank: false, starts, process, ..record };
+        record.adopt(is_active, process);
         self.records.write(id, &record)?;
         // Best effort: the next start sets the metadata and turns off autostart anyway.
         if let Err(error) = self.tag_domain(launch, &domain) {
@@ -212,7 +217,7 @@ impl CallContext {
 
     /// Adds NovaCron's metadata to a domain and turns off its autostart.
     fn tag_domain(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt().failed(&error);
         let mut flags = 0;
         if domain.is_active().map_err(failed)? {
             flags |= sys::VIR_DOMAIN_AFFECT_LIVE;
@@ -229,8 +234,8 @@ impl CallContext {
 
     /// Renames an inactive domain to the driver's name for it. libvirt refuses to define one id under two names.
     pub(crate) fn rename_domain(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
-        let Some(domain) = self.find_domain(launch.vm)? else { return Ok(()) };
+        let failed = |error| self.libvirt().failed(&error);
+        let Some(domain) = self.libvirt().find_domain(launch.vm)? else { return Ok(()) };
         let name = xml::name(launch);
         if domain.name().map_err(failed)? == name {
             return Ok(());
@@ -238,7 +243,9 @@ impl CallContext {
         domain.set_autostart(false).map_err(failed)?;
         domain.rename(&name, 0).map_err(failed)
     }
+}
 
+impl HostFiles<'_> {
     /// Unlinks the original paths of adopted disks when the disks are deleted.
     pub(crate) fn remove_original_paths(&self, id: VmId) -> Result<(), DriverError> {
         let Ok(files) = std::fs::read_dir(self.directory(id)) else { return Ok(()) };
@@ -256,7 +263,7 @@ impl CallContext {
 
 impl HostLookup for CallContext {
     fn bridge(&self, network: &str) -> Option<String> {
-        self.connect().ok()?.lookup_network_by_name(network).ok()?.bridge_name().ok()
+        self.libvirt().connect().ok()?.lookup_network_by_name(network).ok()?.bridge_name().ok()
     }
 
     fn disk(&self, file: &Path) -> Result<u32, String> {

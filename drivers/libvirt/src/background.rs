@@ -45,7 +45,7 @@ impl BackgroundTasks {
     }
 
     /// Keeps a VM's layers from being merged for a minute from now. Running merges continue: see
-    /// `CallContext::cancel_merges`.
+    /// `Merges::cancel_merges`.
     pub(crate) fn hold(&self, vm: VmId) {
         let (mut holds, now) = (lock(&self.merge_holds), Instant::now());
         holds.retain(|_, until| *until > now);

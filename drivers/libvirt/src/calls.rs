@@ -3,7 +3,7 @@
 //! A hung QEMU may never respond, and libvirtd waits just as long. Such a call keeps its thread, connection, permit and
 //! instance lock. Other calls are not affected.
 
-use std::{cell::RefCell, ops::Deref, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use domain::{Fence, id::VmId, name::Name};
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -11,14 +11,14 @@ use tokio::sync::Semaphore;
 use virt::connect::Connect;
 
 use crate::{
+    context::{CallContext, Libvirt},
     guest::process::Process,
-    host::{Host, LibvirtHost},
+    host::LibvirtHost,
     instance_locks::InstanceLock,
     libvirt::{
         connections::{is_alive, unreachable},
         error::from_libvirt,
     },
-    store::{lvm, rbd},
 };
 
 /// Classes of calls. Each has its own concurrency limit.
@@ -117,12 +117,7 @@ impl LibvirtHost {
         let host = self.host.clone();
         let done = tokio::task::spawn_blocking(move || {
             let _guards = (lock, permit);
-            call(&CallContext {
-                host,
-                connection: RefCell::default(),
-                rbd_answers: rbd::Answers::default(),
-                lvm_call: lvm::Call::default(),
-            })
+            call(&CallContext::new(host))
         });
         done.await.unwrap_or_else(|error| {
             Err(DriverError::new(
@@ -197,31 +192,7 @@ impl LibvirtHost {
     }
 }
 
-/// Context of a blocking call: the host and the call's own connection.
-pub(crate) struct CallContext {
-    host: Arc<Host>,
-    connection: RefCell<Option<Connect>>,
-    pub(crate) rbd_answers: rbd::Answers,
-    pub(crate) lvm_call: lvm::Call,
-}
-
-impl Deref for CallContext {
-    type Target = Host;
-
-    fn deref(&self) -> &Host {
-        &self.host
-    }
-}
-
-impl Drop for CallContext {
-    fn drop(&mut self) {
-        if let Some(connect) = self.connection.take() {
-            self.connections.put_back(connect);
-        }
-    }
-}
-
-impl CallContext {
+impl Libvirt<'_> {
     /// Returns the call's connection, or a new one if it broke.
     pub(crate) fn connect(&self) -> Result<Connect, DriverError> {
         if let Some(connect) = &*self.connection.borrow() {
@@ -241,7 +212,9 @@ impl CallContext {
     pub(crate) fn drop_broken_connection(&self) {
         self.connection.borrow_mut().take_if(|connect| !is_alive(connect));
     }
+}
 
+impl CallContext {
     /// Kills a QEMU that blocks a call, unless `fence` is stale.
     fn kill_hung_qemu(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let record = self.records.read(id)?.filter(|record| !record.foreign);

@@ -44,14 +44,21 @@ use domain::{
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
-use crate::{adopt, guest::firmware_disk, libvirt::error::io};
-use layer::Disk;
+use crate::{
+    adopt,
+    guest::firmware_disk,
+    libvirt::error::io,
+    store::disk::{Directory, Disk},
+};
 
 /// Name of the hard link to the image file that backs the first disk.
 const BASE_IMAGE_LINK: &str = "base";
 
 /// The instance's own disks in a directory: the root disk, if any, then the data disks.
-pub(crate) fn own_disks(launch: &LaunchSpec, directory: &Path) -> Vec<Disk> {
+pub(crate) fn own_disks<D: Directory + Copy>(
+    launch: &LaunchSpec,
+    directory: D,
+) -> Vec<Disk<D::Entry>> {
     let root = has_root_disk(launch).then(|| "root".to_owned());
     let data = (0..launch.spec.disks.len()).map(|number| format!("disk-{number}"));
     root.into_iter().chain(data).map(|name| Disk::named(directory, &name)).collect()

@@ -26,15 +26,16 @@ use drivers::{
 };
 use tokio::sync::broadcast;
 
-pub(crate) use crate::calls::CallContext;
+pub(crate) use crate::context::CallContext;
 use crate::{
     Options,
     background::BackgroundTasks,
     calls::{CallKind, CallLimits},
-    disk::removals::Removals,
+    context::Guard,
     disk::{
         commit::OfflineMerge,
         copy::{self, CopyJob},
+        removals::Removals,
         user::QemuUser,
     },
     guest::{devices::HostDevices, firmware, firmware_state},
@@ -161,18 +162,6 @@ impl Host {
         }
         Ok(())
     }
-
-    /// Asks the guard whether a guest may run under this host lease. Call it while the guest exists and is paused, so
-    /// that the guard can find and kill it if the lease expires.
-    pub(crate) fn check_guard_allows(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
-        let Some(guard_socket) = &self.guard_socket else { return Ok(()) };
-        if guard::InjectedBug::IgnoresFence.is_active() {
-            return Ok(());
-        }
-        let result =
-            guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
-        result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
-    }
 }
 
 #[async_trait]
@@ -255,7 +244,7 @@ impl Driver for LibvirtHost {
 
     async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         let owner = *owner;
-        self.run_read_only(move |ctx| ctx.set_owner(&owner)).await
+        self.run_read_only(move |ctx| ctx.files().set_owner(&owner)).await
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
@@ -393,5 +382,19 @@ impl Driver for LibvirtHost {
 
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
+    }
+}
+
+impl Guard<'_> {
+    /// Asks the guard whether a guest may run under this host lease. Call it while the guest exists and is paused, so
+    /// that the guard can find and kill it if the lease expires.
+    pub(crate) fn check_guard_allows(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
+        let Some(guard_socket) = &self.guard_socket else { return Ok(()) };
+        if guard::InjectedBug::IgnoresFence.is_active() {
+            return Ok(());
+        }
+        let result =
+            guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
+        result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
     }
 }

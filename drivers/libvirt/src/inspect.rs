@@ -53,19 +53,19 @@ impl CallContext {
                     | HoldReason::Snapshot(_)
                     | HoldReason::Stream
             )
-        ) && let Err(error) = self.resume_held_guest(id, record)
+        ) && let Err(error) = self.live_disks().resume_held_guest(id, record)
             && let Err(error) = self.end_after_internal_error(id, record, error)
         {
             tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");
         }
-        let domain = self.find_domain(id)?;
+        let domain = self.libvirt().find_domain(id)?;
         let state = self.domain_state(id, domain.as_ref(), record)?;
         self.record_state(id, record, &state)?;
         if let Some(domain) = domain.filter(|_| state.has_leftover_qemu) {
             if state.is_unfinished_start(record) {
                 // The node starts the guest again, with its newest spec and the guard's permission.
                 self.end_guest(id, Some(&domain), record)?;
-                (record.starts, record.starting) = (record.starts.saturating_sub(1), false);
+                record.cancel_boot();
                 self.records.write(id, record)?;
             } else if !record.offline {
                 record.ended = Some(EndReason::Crashed);
@@ -85,7 +85,7 @@ impl CallContext {
         id: VmId,
         record: &Record,
     ) -> Result<ObservedState, DriverError> {
-        let state = self.domain_state(id, self.find_domain(id)?.as_ref(), record)?;
+        let state = self.domain_state(id, self.libvirt().find_domain(id)?.as_ref(), record)?;
         self.check_process_ended(&state, record)?;
         Ok(state.observed)
     }
@@ -103,7 +103,7 @@ impl CallContext {
             Some(Err(error)) if is_no_domain(&error) => {
                 return Ok(self.state_without_domain(id, record));
             }
-            Some(Err(error)) => return Err(self.failed(&error)),
+            Some(Err(error)) => return Err(self.libvirt().failed(&error)),
             Some(Ok(state)) => state,
         };
         if !state.has_shut_down {
@@ -135,7 +135,7 @@ impl CallContext {
         // libvirt removes a domain by itself only when it knows that the guest has arrived on the target.
         DomainState::without_domain(if record.sending {
             ObservedState::Stopped(EndReason::Migrated)
-        } else if record.receiving && self.directory(id).exists() {
+        } else if record.receiving && self.files().directory(id).exists() {
             ObservedState::Ready
         } else {
             ObservedState::Absent
@@ -204,9 +204,9 @@ impl CallContext {
         domain: Option<&Domain>,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        self.stop_merging(id)?;
+        self.merges().stop_merging(id)?;
         let active = domain.map_or(Ok(false), Domain::is_active);
-        let is_active = active.map_err(|error| self.failed(&error))?;
+        let is_active = active.map_err(|error| self.libvirt().failed(&error))?;
         if is_active && !record.process.is_some_and(Process::is_alive) {
             record.process = Process::find_qemu(id);
             self.records.write(id, record)?;
@@ -217,7 +217,7 @@ impl CallContext {
             return Err(still_running_error());
         }
         match domain.filter(|_| is_active).map(Domain::destroy) {
-            Some(Err(error)) if !has_ended(&error) => Err(self.failed(&error)),
+            Some(Err(error)) if !has_ended(&error) => Err(self.libvirt().failed(&error)),
             Some(_) | None => Ok(()),
         }
     }

@@ -13,6 +13,7 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Pause};
 use virt::{domain::Domain, sys};
 
 use crate::{
+    context::{HostFiles, Libvirt},
     disk::device::has_direct_io,
     guest::{
         firmware,
@@ -29,43 +30,55 @@ use crate::{
     record::{HoldReason, Record},
 };
 
-impl CallContext {
+impl HostFiles<'_> {
     pub(crate) fn directory(&self, id: VmId) -> PathBuf {
         self.instances_dir.join(id.to_string())
     }
+}
 
+impl Libvirt<'_> {
     pub(crate) fn require_domain(&self, id: VmId) -> Result<Domain, DriverError> {
         let missing = || DriverError::new(ErrorKind::NotFound, format!("there is no domain {id}"));
         self.find_domain(id)?.ok_or_else(missing)
     }
+}
 
+impl CallContext {
     pub(crate) fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        // Existing disks come first. The later steps would create empty ones in their place.
         self.promote_replica(launch)?;
         self.bring_back_retained(launch)?;
         let is_adopted = launch.disks.are_adopted_originals();
         if is_adopted {
             self.adopt(launch)?;
         }
+
+        // Check before the record is reset: it shows whether missing disks were ever written.
         let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
-        self.allow_preemption(launch);
-        self.check_disks_exist(launch, &record)?;
+        self.stores().allow_preemption(launch);
+        self.disks().check_disks_exist(launch, &record)?;
+
         // A migration from or to this host left disks behind. Reset the rest of its record.
         if record.sending || record.receiving {
-            record.receiving.then(|| self.disclaim_firmware(launch.vm)).transpose()?;
-            let Record { fence, process, .. } = record;
-            record = Record { fence, process, ..Record::default() };
+            if record.receiving {
+                self.firmware().disclaim_firmware(launch.vm)?;
+            }
+            record.reset();
             self.records.write(launch.vm, &record)?;
         }
-        self.record_network(launch, &mut record)?;
-        let domain = self.find_domain(launch.vm)?;
+        self.nics().record_network(launch, &mut record)?;
+
+        let domain = self.libvirt().find_domain(launch.vm)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
-        let offline = !is_active.map_err(|error| self.failed(&error))?;
+        let offline = !is_active.map_err(|error| self.libvirt().failed(&error))?;
         let instance_files = self.instance_files(launch, offline)?;
         if domain.is_none() || is_adopted && offline {
             self.define(launch, &instance_files)?;
         }
+
+        // Last, because the node takes this count as proof that the disks have changed.
         if offline {
-            self.record_changes(launch, &mut record)?;
+            self.disks().record_changes(launch, &mut record)?;
             self.records.write(launch.vm, &record)?;
         }
         Ok(())
@@ -78,9 +91,9 @@ impl CallContext {
         launch: &LaunchSpec,
         offline: bool,
     ) -> Result<InstanceFiles, DriverError> {
-        let directory = self.directory(launch.vm);
+        let directory = self.files().directory(launch.vm);
         firmware::check_installed(&launch.spec)?;
-        self.create_qemu_directory(&directory)?;
+        self.libvirt().create_qemu_directory(&directory)?;
         let kernel = launch.image_file(&[FileKind::Kernel])?;
         let initrd = launch.image_file(&[FileKind::Initrd])?;
         let base = launch.image_file(&[FileKind::Qcow2, FileKind::Raw])?;
@@ -90,15 +103,19 @@ impl CallContext {
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         let boots_disk = kernel.is_none();
-        let (disks, volumes) = self.ensure_disks(launch, base, offline)?;
+        let (disks, volumes) = self.disks().ensure_disks(launch, base, offline)?;
         Ok(InstanceFiles {
             kernel: kernel.map(|(path, _)| path.to_owned()),
             initrd: initrd.map(|(path, _)| path.to_owned()),
             disks,
             volumes,
-            nvram: self.nvram(launch, &directory)?.map(|path| self.source(path)).transpose()?,
+            nvram: self
+                .firmware()
+                .nvram(launch, &directory)?
+                .map(|path| self.stores().source(path))
+                .transpose()?,
             seed: seed::ensure(launch, &directory, boots_disk, offline)?,
-            has_direct_io: [&*self.state_directory().join("lock")]
+            has_direct_io: [&*self.files().state_directory().join("lock")]
                 .into_iter()
                 .chain(base.map(|it| it.0))
                 .all(has_direct_io),
@@ -114,15 +131,15 @@ impl CallContext {
     ) -> Result<Domain, DriverError> {
         let text = xml::domain(launch, instance_files, &nics::desired(launch)?, &self.virt_type)?;
         self.rename_domain(launch)?;
-        let connect = self.connect()?;
-        connect.define_domain_xml(&text).map_err(|error| self.failed(&error))
+        let connect = self.libvirt().connect()?;
+        connect.define_domain_xml(&text).map_err(|error| self.libvirt().failed(&error))
     }
 
     pub(crate) fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         self.promote_replica(launch)?;
         let id = launch.vm;
         let mut record = self.records.claim_to_create(id, launch.fence)?;
-        self.require_domain(id)?;
+        self.libvirt().require_domain(id)?;
         match self.inspect(id, &mut record)? {
             ObservedState::Running => return Ok(()),
             ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
@@ -131,25 +148,29 @@ impl CallContext {
             ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {}
         }
         if record.offline
-            && self.require_domain(id)?.is_active().map_err(|error| self.failed(&error))?
+            && self
+                .libvirt()
+                .require_domain(id)?
+                .is_active()
+                .map_err(|error| self.libvirt().failed(&error))?
         {
             return Err(DriverError::new(
                 ErrorKind::Conflict,
                 "its disks are being copied to another host",
             ));
         }
-        self.create_network(launch, &mut record)?;
-        self.allow_preemption(launch);
-        self.check_disks_exist(launch, &record)?;
-        self.exclude_earlier_clients(launch, &record)?;
+        self.nics().create_network(launch, &mut record)?;
+        self.stores().allow_preemption(launch);
+        self.disks().check_disks_exist(launch, &record)?;
+        self.disks().exclude_earlier_clients(launch, &record)?;
         // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
         // definition has been removed.
         let instance_files = self.instance_files(launch, true)?;
         let instance_files =
             InstanceFiles { devices: self.take_devices(launch)?, ..instance_files };
         let domain = self.define(launch, &instance_files)?;
-        self.install_restored_firmware(id, &domain)?;
-        self.record_changes(launch, &mut record)?;
+        self.firmware().install_restored_firmware(id, &domain)?;
+        self.disks().record_changes(launch, &mut record)?;
         self.boot(launch, &domain, record)
     }
 
@@ -162,20 +183,7 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let (id, nics) = (launch.vm, live::nics(domain)?);
         let before = record.clone();
-        record.starts += 1;
-        record.starting = nics.iter().any(|nic| nic.attachment.is_connected_by_driver());
-        record.reboots = record.reboots.max(launch.reboots);
-        record.generation = Some(launch.generation);
-        record.ended = None;
-        // This is a new guest, so clear the state of any earlier migration.
-        record = Record {
-            blank: false,
-            receiving: false,
-            sending: false,
-            offline: false,
-            process: None,
-            ..record
-        };
+        record.begin_boot(launch, nics.iter().any(|nic| nic.attachment.is_connected_by_driver()));
         self.records.write(id, &record)?;
         // Start paused, so that the NICs' rules and the last fence check precede the guest's first instruction. Force a
         // fresh boot: a managed save of an earlier guest must not be restored.
@@ -185,25 +193,27 @@ impl CallContext {
             if domain.is_active().is_ok_and(|active| !active) {
                 self.records.write(id, &before)?;
             }
-            return Err(self.failed(&error));
+            return Err(self.libvirt().failed(&error));
         }
         record.process = Process::find_qemu(id);
         self.records.write(id, &record)?;
-        let connected = nics.iter().try_for_each(|nic| self.connect_new_tap(id, nic));
+        let connected = nics.iter().try_for_each(|nic| self.nics().connect_new_tap(id, nic));
         if let Err(fenced) = self.records.claim(id, launch.fence) {
             let _ = self.end_guest(id, Some(domain), &mut record);
             return Err(fenced);
         }
-        let allowed = connected.and_then(|()| self.check_guard_allows(id, launch.lease_fence));
+        let allowed =
+            connected.and_then(|()| self.guard().check_guard_allows(id, launch.lease_fence));
         if let Err(refused) = allowed {
             // The guest has not run, so record neither a start nor an end.
             self.end_guest(id, Some(domain), &mut record)?;
             self.records.write(id, &before)?;
             return Err(refused);
         }
-        domain.resume().map_err(|error| self.failed(&error))?;
-        self.confirm_boot_from_cdrom(launch, before.starts == 0);
-        if std::mem::take(&mut record.starting) {
+        domain.resume().map_err(|error| self.libvirt().failed(&error))?;
+        self.libvirt().confirm_boot_from_cdrom(launch, before.starts == 0);
+        if record.starting {
+            record.end_boot();
             self.records.write(id, &record)?;
         }
         Ok(())
@@ -213,16 +223,16 @@ impl CallContext {
         let mut record = self.records.claim(id, fence)?;
         match self.inspect(id, &mut record)? {
             ObservedState::Running => {
-                let domain = self.require_domain(id)?;
+                let domain = self.libvirt().require_domain(id)?;
                 self.events.record_shutdown_request(id);
-                self.shut_down_windows(&domain);
+                self.libvirt().shut_down_windows(&domain);
                 let pressed = domain.shutdown_flags(sys::VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN);
-                pressed.map_err(|error| self.failed(&error))
+                pressed.map_err(|error| self.libvirt().failed(&error))
             }
             ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is paused"))
             }
-            ObservedState::Absent => self.require_domain(id).map(drop),
+            ObservedState::Absent => self.libvirt().require_domain(id).map(drop),
             ObservedState::Ready | ObservedState::Stopped(_) => Ok(()),
         }
     }
@@ -237,16 +247,16 @@ impl CallContext {
                 | ObservedState::Incoming
                 | ObservedState::Arrived
         ) {
-            let domain = self.require_domain(id)?;
+            let domain = self.libvirt().require_domain(id)?;
             record.ended = Some(EndReason::Killed);
             self.records.write(id, &record)?;
             self.end_guest(id, Some(&domain), &mut record)?;
             if record.receiving {
-                record.receiving = false;
+                record.end_receiving();
                 self.records.write(id, &record)?;
             }
         } else {
-            self.require_domain(id)?;
+            self.libvirt().require_domain(id)?;
         }
         Ok(())
     }
@@ -259,21 +269,21 @@ impl CallContext {
         if self.inspect(id, &mut record)? != ObservedState::Running {
             return Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"));
         }
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         // A hard reset, because the commonest reason to reboot is a guest that does not respond.
         std::thread::sleep(FIRMWARE_DELAY);
-        domain.reset().map_err(|error| self.failed(&error))?;
+        domain.reset().map_err(|error| self.libvirt().failed(&error))?;
         record.reboots += 1;
         self.records.write(id, &record)
     }
 
     pub(crate) fn pause(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         match self.inspect(id, &mut record)? {
             ObservedState::Paused => Ok(()),
             ObservedState::Running => {
-                domain.suspend().map(drop).map_err(|error| self.failed(&error))
+                domain.suspend().map(drop).map_err(|error| self.libvirt().failed(&error))
             }
             ObservedState::Absent
             | ObservedState::Ready
@@ -287,29 +297,30 @@ impl CallContext {
 
     pub(crate) fn resume(&self, id: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         // Until these are complete, the guest may lack its newest layers, or a disk its snapshot.
         if matches!(record.held, Some(HoldReason::Repair(_) | HoldReason::Snapshot(_))) {
-            self.resume_held_guest(id, &mut record)?;
+            self.live_disks().resume_held_guest(id, &mut record)?;
         }
         let state = self.inspect_details(id, &mut record)?;
         match state.observed {
             ObservedState::Running => Ok(()),
             // The guest stays paused. The next observation shows why.
-            ObservedState::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
+            ObservedState::Paused if self.libvirt().waits_for_space(id, &domain, &state)? => Ok(()),
             ObservedState::Paused | ObservedState::Arrived => {
-                self.refresh_volumes(&domain)?;
-                self.connect_taps(id, &domain)?;
+                self.stores().refresh_volumes(&domain)?;
+                self.nics().connect_taps(id, &domain)?;
                 // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
                 // its next start, so there is nothing to ask it.
                 if !record.runs_as_adopted() {
-                    self.check_guard_allows(id, lease)?;
+                    self.guard().check_guard_allows(id, lease)?;
                 }
                 if record.receiving {
-                    record.receiving = false;
+                    record.end_receiving();
                     self.records.write(id, &record)?;
                 }
-                let resumed = domain.resume().map(drop).map_err(|error| self.failed(&error));
+                let resumed =
+                    domain.resume().map(drop).map_err(|error| self.libvirt().failed(&error));
                 resumed.or_else(|error| self.end_after_internal_error(id, &mut record, error))
             }
             ObservedState::Absent
@@ -325,13 +336,13 @@ impl CallContext {
     /// is missing. Files are removed first, so that a missing instance never leaves files behind. Retained files stay.
     pub(crate) fn release(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.claim_to_release(id, fence)?;
-        let domain = self.find_domain(id)?;
+        let domain = self.libvirt().find_domain(id)?;
         self.end_guest(id, domain.as_ref(), &mut record)?;
         self.devices.free_surplus(id, &[].into())?;
         if !record.foreign && !record.sending {
-            self.remove_original_paths(id)?;
+            self.files().remove_original_paths(id)?;
         }
-        let is_retained = self.is_retained(id)?;
+        let is_retained = self.files().is_retained(id)?;
         if let Some(domain) = domain {
             self.remove_files(id)?;
             // Also remove what a backup tool may have left, or libvirt refuses. UEFI variables are removed with the
@@ -341,35 +352,34 @@ impl CallContext {
                 | sys::VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA
                 | sys::VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
             // libvirt before 8.9 refuses this flag, so pass it only where it matters.
-            let keeps_tpm = is_retained && self.has_tpm(&domain)?;
+            let keeps_tpm = is_retained && self.firmware().has_tpm(&domain)?;
             let flags = flags | if keeps_tpm { sys::VIR_DOMAIN_UNDEFINE_KEEP_TPM } else { 0 };
             match domain.undefine_flags(flags) {
                 Err(error) if !is_no_domain(&error) => {
-                    return Err(self.failed(&error));
+                    return Err(self.libvirt().failed(&error));
                 }
                 Ok(()) | Err(_) => {}
             }
         }
         for _ in 0..2 {
-            if self.find_domain(id)?.is_some() {
+            if self.libvirt().find_domain(id)?.is_some() {
                 let message = "libvirt still has the domain after removing it";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
         }
         self.remove_files(id)?;
-        let Record { fence, foreign, .. } = record;
-        // A retained VM keeps its project's network, which has the DHCP lease of its address.
-        let network = record.network.clone().filter(|_| is_retained);
-        let released = Record { fence, foreign, network, released: true, ..Record::default() };
-        self.records.write(id, &released)?;
-        if record.network.is_some() {
-            self.remove_idle_networks();
+
+        let had_network = record.network.is_some();
+        record.release(is_retained);
+        self.records.write(id, &record)?;
+        if had_network {
+            self.nics().remove_idle_networks();
         }
         Ok(())
     }
 
     fn remove_files(&self, id: VmId) -> Result<(), DriverError> {
-        match std::fs::remove_dir_all(self.directory(id)) {
+        match std::fs::remove_dir_all(self.files().directory(id)) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 Err(io("the VM's directory")(error))
             }

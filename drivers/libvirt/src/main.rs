@@ -7,6 +7,7 @@
 mod adopt;
 mod background;
 mod calls;
+mod context;
 mod disk;
 mod guest;
 mod host;
@@ -119,7 +120,7 @@ fn run(options: Options) -> Result<()> {
     runtime.spawn(async move {
         cleanup_host
             .run_read_only(|ctx| {
-                ctx.remove_idle_networks();
+                ctx.nics().remove_idle_networks();
                 Ok(())
             })
             .await

@@ -83,7 +83,7 @@ impl CallContext {
         let sent = match started {
             StartedBy::ThisCall(registration) => {
                 let sent = std::thread::scope(|scope| {
-                    let domain = self.require_domain(vm)?;
+                    let domain = self.libvirt().require_domain(vm)?;
                     let frozen_bytes = self.send_layers(outgoing, &domain, job)?;
                     let _watch = departure::watch(scope, self, job, (vm, &domain));
                     let sent = self.run_migration(outgoing, &domain, job, frozen_bytes);
@@ -132,7 +132,7 @@ impl CallContext {
         if self.migrations().contains_key(&vm) {
             return Ok(StartedBy::EarlierCall);
         }
-        let domain = self.require_domain(vm)?;
+        let domain = self.libvirt().require_domain(vm)?;
         let observed = self.inspect(vm, &mut record)?;
         if observed == ObservedState::Arrived {
             // QEMU has not opened the disks yet, and before 9.2 it crashes if asked to send them.
@@ -152,23 +152,22 @@ impl CallContext {
             let message = format!("the instance is {observed:?} and cannot be migrated");
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
-        if record.sending && has_job(&domain).map_err(|error| self.failed(&error))? {
+        if record.sending && has_job(&domain).map_err(|error| self.libvirt().failed(&error))? {
             return Ok(StartedBy::EarlierProcess);
         }
         if !outgoing.offline {
-            self.repair_layers(vm, &mut record, &domain)?;
+            self.live_disks().repair_layers(vm, &mut record, &domain)?;
             crate::network::address::store_leases(&domain);
         }
-        self.cancel_merges_for_migration(vm, &domain)?;
-        self.save_tpm(vm)?;
-        record.sending = true;
+        self.merges().cancel_merges_for_migration(vm, &domain)?;
+        self.firmware().save_tpm(vm)?;
+        record.begin_sending(outgoing.offline);
         if let ObservedState::Stopped(ended) = observed {
             record.ended = Some(ended);
         }
         if outgoing.offline {
-            record.offline = true;
             self.records.write(vm, &record)?;
-            self.install_restored_firmware(vm, &domain)?;
+            self.firmware().install_restored_firmware(vm, &domain)?;
             self.start_for_offline_migration(&domain)?;
         }
         record.process = Process::find_qemu(vm);
@@ -188,8 +187,9 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let migrating = self.connections.open()?;
         let id = outgoing.vm.to_string();
-        let migrating =
-            migrating.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
+        let migrating = migrating
+            .lookup_domain_by_uuid_string(&id)
+            .map_err(|error| self.libvirt().failed(&error))?;
         let (flags, parameters) = self.migration_parameters(outgoing, domain)?;
         let _timer = Process::find_qemu(outgoing.vm).map(sockets::time_out_on_silence);
         let address = outgoing.target.address.clone();
@@ -244,7 +244,7 @@ impl CallContext {
             (Ok(()), _) => Ok(()),
             (Err(_), Some(failure)) => Err(DriverError::new(ErrorKind::Transient, failure)),
             (Err(error), None) => {
-                self.drop_broken_connection();
+                self.libvirt().drop_broken_connection();
                 Err(DriverError::new(ErrorKind::Transient, error.message().to_owned()))
             }
         }
@@ -253,8 +253,8 @@ impl CallContext {
     /// Records the end of a migration. A guest that is still here has not been migrated.
     fn end_migration(&self, vm: VmId) -> Result<(), DriverError> {
         let _lock = self.locks.take_blocking(vm);
-        let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
-        if has_job(&domain).map_err(|error| self.failed(&error))? {
+        let Some(domain) = self.libvirt().find_domain(vm)? else { return Ok(()) };
+        if has_job(&domain).map_err(|error| self.libvirt().failed(&error))? {
             return Ok(());
         }
         let Some(mut record) = self.records.read(vm)?.filter(|record| record.sending) else {
@@ -262,8 +262,9 @@ impl CallContext {
         };
         if record.offline {
             self.stop_sending_disks(vm, &domain, &mut record)
-        } else if domain.is_active().map_err(|error| self.failed(&error))? {
-            self.records.write(vm, &Record { sending: false, ..record })
+        } else if domain.is_active().map_err(|error| self.libvirt().failed(&error))? {
+            record.end_sending();
+            self.records.write(vm, &record)
         } else {
             Ok(())
         }
@@ -272,7 +273,7 @@ impl CallContext {
     /// Whether an outgoing migration is running or about to start.
     pub(crate) fn is_sending(&self, vm: VmId, domain: &Domain) -> Result<bool, DriverError> {
         Ok(self.migrations().contains_key(&vm)
-            || has_job(domain).map_err(|error| self.failed(&error))?)
+            || has_job(domain).map_err(|error| self.libvirt().failed(&error))?)
     }
 
     /// Ends the QEMU of a failed migration of a stopped instance. Runs under the instance's lock.
@@ -283,15 +284,14 @@ impl CallContext {
         record: &mut Record,
     ) -> Result<(), DriverError> {
         self.end_guest(vm, Some(domain), record)?;
-        record.offline = false;
-        record.sending = false;
+        record.end_sending();
         self.records.write(vm, record)
     }
 
     /// Waits for a migration that another call or driver process started.
     fn await_job(&self, vm: VmId) -> Result<(), DriverError> {
-        while let Some(domain) = self.find_domain(vm)? {
-            if !has_job(&domain).map_err(|error| self.failed(&error))? {
+        while let Some(domain) = self.libvirt().find_domain(vm)? {
+            if !has_job(&domain).map_err(|error| self.libvirt().failed(&error))? {
                 let message = "the migration has ended, but the guest is still on this host";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
@@ -313,8 +313,8 @@ impl CallContext {
                 sending.aborted.store(true, Ordering::SeqCst);
                 may_start_late = false;
             }
-            let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
-            let job = has_job(&domain).map_err(|error| self.failed(&error))?;
+            let Some(domain) = self.libvirt().find_domain(vm)? else { return Ok(()) };
+            let job = has_job(&domain).map_err(|error| self.libvirt().failed(&error))?;
             if job {
                 job::abort(&domain);
             } else if local.is_none() && (!may_start_late || started.elapsed() > LATE_CALL_TIMEOUT)
@@ -327,8 +327,8 @@ impl CallContext {
     }
 
     fn migration_progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        let Some(domain) = self.find_domain(vm)? else { return Ok(None) };
-        job::progress(&domain).map_err(|error| self.failed(&error))
+        let Some(domain) = self.libvirt().find_domain(vm)? else { return Ok(None) };
+        job::progress(&domain).map_err(|error| self.libvirt().failed(&error))
     }
 }
 
@@ -370,6 +370,6 @@ impl Migration for LibvirtHost {
     }
 
     async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        self.query_qemu(vm, move |ctx| ctx.ping_agent(vm)).await
+        self.query_qemu(vm, move |ctx| ctx.libvirt().ping_agent(vm)).await
     }
 }

@@ -13,15 +13,11 @@ pub(crate) mod vlan;
 use drivers::{DriverError, LaunchSpec};
 use virt::network::Network;
 
-use crate::{
-    host::{CallContext, lock},
-    libvirt::error::io,
-    record::Record,
-};
+use crate::{context::Nics, host::lock, libvirt::error::io, record::Record};
 use nat::NetworkInfo;
 use subnet::Subnet;
 
-impl CallContext {
+impl Nics<'_> {
     /// Records the VM's isolated project network, if any, so that it is not removed while the VM is here.
     pub(crate) fn record_network(
         &self,
@@ -60,22 +56,22 @@ impl CallContext {
     /// Ensures that a network exists and is active.
     fn ensure_network(&self, name: &str) -> Result<(), DriverError> {
         let network = self.lookup_or_define_network(name)?;
-        let is_active = || network.is_active().map_err(|error| self.failed(&error));
+        let is_active = || network.is_active().map_err(|error| self.libvirt.failed(&error));
         if !is_active()?
             && let Err(error) = network.create()
             // A concurrent call may have started it.
             && !is_active()?
         {
-            return Err(self.failed(&error));
+            return Err(self.libvirt.failed(&error));
         }
         Ok(())
     }
 
     /// Looks up a network, or defines it. A defined network keeps its subnet across restarts.
     fn lookup_or_define_network(&self, name: &str) -> Result<Network, DriverError> {
-        let _guard = lock(&self.network_lock);
-        let connect = self.connect()?;
-        let failed = |error| self.failed(&error);
+        let _guard = lock(self.network_lock);
+        let connect = self.libvirt.connect()?;
+        let failed = |error| self.libvirt.failed(&error);
         let network = match connect.lookup_network_by_name(name) {
             Ok(network) => network,
             Err(_) => {
@@ -103,11 +99,11 @@ impl CallContext {
     }
 
     fn all_networks(&self) -> Result<Vec<Network>, DriverError> {
-        self.connect()?.list_all_networks(0).map_err(|error| self.failed(&error))
+        self.libvirt.connect()?.list_all_networks(0).map_err(|error| self.libvirt.failed(&error))
     }
 
     fn network_info(&self, network: &Network) -> Result<NetworkInfo, DriverError> {
-        NetworkInfo::read(&network.xml_desc(0).map_err(|error| self.failed(&error))?)
+        NetworkInfo::read(&network.xml_desc(0).map_err(|error| self.libvirt.failed(&error))?)
     }
 
     /// Removes the networks of projects without VMs on this host. Failures are left for the next call.
@@ -119,8 +115,8 @@ impl CallContext {
 
     fn try_remove_idle_networks(&self) -> Result<(), DriverError> {
         // No race: a call that needs a network records that before it checks whether the network exists.
-        let _guard = lock(&self.network_lock);
-        let failed = |error| self.failed(&error);
+        let _guard = lock(self.network_lock);
+        let failed = |error| self.libvirt.failed(&error);
         let needed = self.records.networks()?;
         for network in self.all_networks()? {
             let name = network.name().map_err(failed)?;

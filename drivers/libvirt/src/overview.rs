@@ -40,7 +40,8 @@ impl CallContext {
         for id in &ids {
             match self.observe_nonblocking(*id, domains.get(id), &mut leftover) {
                 Ok(state)
-                    if state.observed != ObservedState::Absent || self.directory(*id).exists() =>
+                    if state.observed != ObservedState::Absent
+                        || self.files().directory(*id).exists() =>
                 {
                     all.instances.push(state);
                 }
@@ -71,7 +72,7 @@ impl CallContext {
                 &DomainState::without_domain(ObservedState::Running),
             ));
         }
-        let found = if domain.is_none() { self.find_domain(id)? } else { None };
+        let found = if domain.is_none() { self.libvirt().find_domain(id)? } else { None };
         let state = self.domain_state(id, domain.or(found.as_ref()), &record)?;
         if instance_lock.is_some() {
             self.record_state(id, &mut record, &state)?;
@@ -96,7 +97,11 @@ impl CallContext {
 
     /// All domains that libvirt knows.
     pub(crate) fn domains(&self) -> Result<BTreeMap<VmId, Domain>, DriverError> {
-        let domains = self.connect()?.list_all_domains(0).map_err(|error| self.failed(&error))?;
+        let domains = self
+            .libvirt()
+            .connect()?
+            .list_all_domains(0)
+            .map_err(|error| self.libvirt().failed(&error))?;
         let with_id = |domain: Domain| -> Result<_, virt::error::Error> {
             Ok((VmId::from_untyped_uuid(domain.uuid()?), domain))
         };
@@ -112,8 +117,8 @@ impl CallContext {
         let expired = lock(&self.idle_records).sweep(&self.records, existing);
         for id in expired {
             if let Some(_lock) = self.locks.try_take(id)
-                && !self.directory(id).exists()
-                && self.is_retained(id) == Ok(false)
+                && !self.files().directory(id).exists()
+                && self.files().is_retained(id) == Ok(false)
             {
                 self.records.delete(id);
             }
@@ -122,7 +127,7 @@ impl CallContext {
 
     /// Whether a domain is an instance and has a record.
     fn is_managed(&self, id: VmId, domain: &Domain) -> bool {
-        self.records.has(id) && self.is_instance(id, domain)
+        self.records.has(id) && self.libvirt().is_instance(id, domain)
     }
 
     fn foreign_domains(&self) -> Result<Vec<Domain>, DriverError> {
@@ -142,7 +147,7 @@ impl CallContext {
     }
 
     pub(crate) fn inventory(&self) -> Result<Inventory, DriverError> {
-        let connect = self.connect()?;
+        let connect = self.libvirt().connect()?;
         let node = connect.node_info().map_err(|error| from_libvirt(&error))?;
         let foreign_count = u32::try_from(self.foreign_domains()?.len()).unwrap_or(u32::MAX);
         let boot = event::boot_id().map_err(crate::libvirt::error::io("the machine's boot id"))?;
@@ -158,7 +163,7 @@ impl CallContext {
             })?,
             foreign_count,
             guard_socket: self.guard_socket.clone(),
-            ownership: self.ownership()?,
+            ownership: self.files().ownership()?,
         })
     }
 }

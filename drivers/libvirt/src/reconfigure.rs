@@ -12,9 +12,9 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 use virt::{domain::Domain, sys};
 
 use crate::{
+    context::{Disks, LiveDisks},
     disk::{
         device::{DiskDevice, has_direct_io},
-        layer,
         reconcile::DesiredDisk,
         snapshot::top_and_target,
         volume,
@@ -34,12 +34,12 @@ impl CallContext {
         if record.stacks.take().is_some() {
             self.records.write(launch.vm, &record)?;
         }
-        if self.find_domain(launch.vm)?.is_none() {
-            self.stop_merging(launch.vm)?;
+        if self.libvirt().find_domain(launch.vm)?.is_none() {
+            self.merges().stop_merging(launch.vm)?;
         }
-        let domain = self.require_domain(launch.vm)?;
+        let domain = self.libvirt().require_domain(launch.vm)?;
         if !record.sending && !record.receiving {
-            self.allow_preemption(launch);
+            self.stores().allow_preemption(launch);
         }
         match self.inspect(launch.vm, &mut record)? {
             seen @ (ObservedState::Running | ObservedState::Paused) => {
@@ -69,27 +69,29 @@ impl CallContext {
                 if record.offline {
                     return conflict("its disks are being copied to another host");
                 }
-                self.stop_merging(launch.vm)?;
+                self.merges().stop_merging(launch.vm)?;
                 for attachment in &launch.disks.volumes {
-                    self.ensure_volume(launch, attachment)?;
+                    self.disks().ensure_volume(launch, attachment)?;
                 }
-                self.reconcile_offline(launch)?;
+                self.disks().reconcile_offline(launch)?;
                 self.devices.free_surplus(launch.vm, &launch.spec.devices)?;
                 self.redefine(launch, &domain);
             }
         }
-        self.record_changes(launch, &mut record)?;
+        self.disks().record_changes(launch, &mut record)?;
         self.records.write(launch.vm, &record)
     }
 
     /// Whether the guest's disks, CDs and NICs need no change.
     fn is_up_to_date(&self, launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
-        let (attached, desired) = (live::disks(domain)?, self.desired_disks(launch)?);
+        let (attached, desired) = (live::disks(domain)?, self.stores().desired_disks(launch)?);
         for DesiredDisk { disk, size_mib, .. } in &desired {
-            let Some((top, _)) = self.guest_top(&attached, disk)? else { return Ok(false) };
+            let Some((top, _)) = self.live_disks().guest_top(&attached, disk)? else {
+                return Ok(false);
+            };
             let mut layers = launch.disks.kept_layers.iter();
             if layers.any(|layer| *layer > top && disk.is_in_snapshot(*layer))
-                || self.store(disk)?.size(disk)? < u64::from(*size_mib) << 20
+                || self.stores().store(disk)?.size(disk)? < u64::from(*size_mib) << 20
             {
                 return Ok(false);
             }
@@ -97,14 +99,14 @@ impl CallContext {
         Ok(launch.disks.rollback.is_none()
             && matches_desired_disks(&attached, &desired)
             && nics::are_as_desired(launch, domain)?
-            && self.outdated_drives(launch, domain)?.is_empty())
+            && self.libvirt().outdated_drives(launch, domain)?.is_empty())
     }
 
     /// Redefines a stopped guest whose disks have changed. The next start would do that too, but a migration may come
     /// first.
     fn redefine(&self, launch: &LaunchSpec, domain: &Domain) {
         let define = || {
-            if matches_desired_disks(&live::disks(domain)?, &self.desired_disks(launch)?) {
+            if matches_desired_disks(&live::disks(domain)?, &self.stores().desired_disks(launch)?) {
                 return Ok(());
             }
             self.define(launch, &self.instance_files(launch, true)?).map(drop)
@@ -112,18 +114,6 @@ impl CallContext {
         if let Err(error) = define() {
             tracing::info!(vm = %launch.vm, %error, "cannot update the definition's disks; the next start will");
         }
-    }
-
-    /// Records that the changes in `launch` are complete.
-    pub(crate) fn record_changes(
-        &self,
-        launch: &LaunchSpec,
-        record: &mut Record,
-    ) -> Result<(), DriverError> {
-        record.changes = launch.disks.changes;
-        // Disks of a clone, and those that came from a pool, hold data before the first start.
-        record.blank &= launch.disks.origin.is_none() && launch.disks.copy == 0;
-        self.record_merge_work(launch, record)
     }
 
     /// Reconfigures a running or paused guest.
@@ -136,29 +126,47 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         // Record this first: even after a crash, a snapshot layer that exists on one disk must not be merged before it
         // exists on the others.
-        self.record_merge_work(launch, record)?;
+        self.disks().record_merge_work(launch, record)?;
         self.records.write(launch.vm, record)?;
         if matches!(record.held, Some(HoldReason::Snapshot(_))) {
-            self.resume_held_guest(launch.vm, record)?;
+            self.live_disks().resume_held_guest(launch.vm, record)?;
         }
-        self.repair_layers(launch.vm, record, domain)?;
+        self.live_disks().repair_layers(launch.vm, record, domain)?;
         if !launch.disks.may_have_pivoted() {
             // A move was cancelled.
-            self.stop_mirrors(domain)?;
+            self.live_disks().stop_mirrors(domain)?;
         }
         // A volume that the guest does not release must not block the other changes.
-        let detached = self.detach_volumes(launch, record, domain);
-        self.attach_volumes(launch, domain)?;
-        self.sync_firmware(launch, false)?;
-        self.take_snapshots(launch, record, domain, is_running)?;
-        self.grow_disks(launch, domain)?;
-        let changed = self.reconcile_nics(launch, record, domain);
+        let detached = self.live_disks().detach_volumes(launch, record, domain);
+        self.live_disks().attach_volumes(launch, domain)?;
+        self.firmware().sync_firmware(launch, false)?;
+        self.live_disks().take_snapshots(launch, record, domain, is_running)?;
+        self.live_disks().grow_disks(launch, domain)?;
+        let changed = self.nics().reconcile_nics(launch, record, domain);
         detached
             .and(changed)
-            .and(self.change_media(launch, domain))
+            .and(self.libvirt().change_media(launch, domain))
             .and(self.reconcile_usb(launch, domain))
     }
+}
 
+impl Disks<'_> {
+    /// Records that the changes in `launch` are complete.
+    pub(crate) fn record_changes(
+        &self,
+        launch: &LaunchSpec,
+        record: &mut Record,
+    ) -> Result<(), DriverError> {
+        record.changes = launch.disks.changes;
+        // Disks of a clone, and those that came from a pool, hold data before the first start.
+        if launch.disks.origin.is_some() || launch.disks.copy != 0 {
+            record.mark_written();
+        }
+        self.record_merge_work(launch, record)
+    }
+}
+
+impl LiveDisks<'_> {
     fn detach_volumes(
         &self,
         launch: &LaunchSpec,
@@ -169,20 +177,22 @@ impl CallContext {
             launch.disks.volumes.iter().map(|attachment| attachment.serial()).collect();
         let mut detached = Ok(());
         for disk in live::disks(domain)? {
-            let serial = disk
-                .serial
-                .filter(|it| volume::is_volume(&disk.file) && !desired_serials.contains(it));
+            let serial =
+                disk.serial.filter(|it| disk.file.is_volume() && !desired_serials.contains(it));
             let Some(serial) = serial else { continue };
             block_job::cancel_merge(domain, &disk.target)?;
-            let source = self.source(disk.file.clone())?;
+            let source = self.stores.source(disk.file.clone())?;
             let device =
                 DiskDevice::new(disk.target, source).with_serial(serial.clone()).to_xml()?;
             let is_attached = || {
                 let has_serial = |disk: &live::AttachedDisk| disk.serial.as_ref() == Some(&serial);
                 Ok(live::disks(domain)?.iter().any(has_serial)
-                    || record.process.is_some_and(|process| process.has_open(&disk.file)))
+                    || record
+                        .process
+                        .zip(disk.file.as_path())
+                        .is_some_and(|(process, path)| process.has_open(path)))
             };
-            detached = detached.and(self.unplug(
+            detached = detached.and(self.libvirt.unplug(
                 domain,
                 &device,
                 &format!("volume {serial}"),
@@ -199,30 +209,31 @@ impl CallContext {
             if attached.iter().any(|disk| disk.serial.as_ref() == Some(&volume_serial)) {
                 continue;
             }
-            let disk = self.ensure_volume(launch, attachment)?;
-            self.exclude(launch, &disk)?;
+            let disk = self.disks.ensure_volume(launch, attachment)?;
+            self.stores.exclude(launch, &disk)?;
             if !attachment.read_only {
-                self.store(&disk)?.grow(&disk, attachment.size_mib)?;
+                self.stores.store(&disk)?.grow(&disk, attachment.size_mib)?;
             }
             let is_free = |name: &String| !attached.iter().any(|disk| disk.target == *name);
             let target = volume::target_names().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
-            self.check_key(&disk, attachment.key.filter(|_| attachment.pivot_target.is_none()))?;
-            let mut device = self.volume_device(launch, attachment, target)?;
+            self.stores
+                .check_key(&disk, attachment.key.filter(|_| attachment.pivot_target.is_none()))?;
+            let mut device = self.stores.volume_device(launch, attachment, target)?;
             if live::machine(domain)?.has_io_thread() {
-                device = device.tuned(has_direct_io(&disk.first));
+                device = device.tuned(disk.first.as_path().is_some_and(has_direct_io));
             }
-            self.plug(domain, &device.to_xml()?)?;
+            self.libvirt.plug(domain, &device.to_xml()?)?;
         }
         Ok(())
     }
 
     /// Grows disks. Checks the size first, because libvirt would also shrink a disk and cut off its data.
     fn grow_disks(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt.failed(&error);
         let attached = live::disks(domain)?;
-        for desired in self.desired_disks(launch)? {
+        for desired in self.stores.desired_disks(launch)? {
             let Some((_, target)) = top_and_target(&attached, &desired.disk) else { continue };
             let bytes = u64::from(desired.size_mib) << 20;
             if domain.block_info(&target, 0).map_err(failed)?.capacity < bytes {
@@ -238,11 +249,11 @@ impl CallContext {
 /// Whether a definition has all desired disks and no other volume, which another VM may be using by now.
 fn matches_desired_disks(attached: &[live::AttachedDisk], desired: &[DesiredDisk]) -> bool {
     let is_wanted = |disk: &live::AttachedDisk| {
-        let first = layer::split_path(&disk.file).0;
+        let first = disk.file.split_layer().0;
         desired.iter().any(|desired| desired.disk.first == first)
     };
     desired.iter().all(|desired| top_and_target(attached, &desired.disk).is_some())
-        && attached.iter().all(|disk| !volume::is_volume(&disk.file) || is_wanted(disk))
+        && attached.iter().all(|disk| !disk.file.is_volume() || is_wanted(disk))
 }
 
 #[async_trait]
@@ -257,13 +268,13 @@ impl Reconfigure for LibvirtHost {
 
     async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
         if let (DiskOwner::Vm(vm), copy, None) = (files.owner, files.copy, &files.pool)
-            && self.run_read_only(move |ctx| ctx.is_retained(vm)).await?
+            && self.run_read_only(move |ctx| ctx.files().is_retained(vm)).await?
         {
             self.with_lock(vm, move |ctx| ctx.remove_retained(vm, copy)).await?;
         }
         let removal = self.host.removals.begin(files)?;
         let kind = self.change_in(files.pool.iter().map(|(name, _)| name));
-        self.call(kind, None, move |ctx| ctx.remove_copy(removal.files())).await
+        self.call(kind, None, move |ctx| ctx.disks().remove_copy(removal.files())).await
     }
 
     async fn copy_volume(
@@ -278,14 +289,15 @@ impl Reconfigure for LibvirtHost {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::layer::Disk;
+    use crate::store::disk::Disk;
 
     #[test]
     fn definition_matches_only_with_all_desired_disks_and_no_other_volume() {
         let (root, data) = ("/vm/root.qcow2", "/state/volumes/1/disk.qcow2");
         let check = |attached: &[&str], desired: &[&str], expected: bool| {
             let attached = attached.iter().zip(volume::target_names()).map(|(file, target)| {
-                let (file, serial, mirror, backing_indexes) = (file.into(), None, None, Vec::new());
+                let (file, serial, mirror, backing_indexes) =
+                    ((*file).into(), None, None, Vec::new());
                 live::AttachedDisk {
                     target,
                     file,
@@ -296,7 +308,7 @@ mod tests {
                 }
             });
             let desired = desired.iter().map(|file| DesiredDisk {
-                disk: Disk::from_first_file(file.into()),
+                disk: Disk::from_first_file((*file).into()),
                 size_mib: 1,
                 key: None,
             });

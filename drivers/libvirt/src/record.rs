@@ -1,6 +1,8 @@
 //! The durable record of each instance, above all the highest fence (fencing token) seen. It outlives the instance for
 //! a while, so that a delayed call cannot recreate a released instance.
 
+mod transitions;
+
 use std::{
     collections::{BTreeSet, HashMap},
     fs::File,
@@ -14,9 +16,10 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::{layer::Disk, mirror::DiskPivot, paused_snapshot::PausedSnapshot, repair::Repair},
+    disk::{mirror::DiskPivot, paused_snapshot::PausedSnapshot, repair::Repair},
     guest::process::Process,
     libvirt::error::io,
+    store::disk::Disk,
 };
 
 /// The newest record version that this driver supports. The first release rejects unknown fields, so a record states

@@ -5,14 +5,18 @@
 //! only [`DiskStore::locate`], [`DiskStore::changes`] and NBD, so it works between any two kinds.
 
 pub(crate) mod allocation;
+mod blob;
+pub(crate) mod disk;
 pub(crate) mod export;
 pub(crate) mod layers;
 pub(crate) mod lvm;
 mod marker;
 pub(crate) mod medium;
+pub(crate) mod path;
 pub(crate) mod pools;
 mod probe;
 pub(crate) mod rbd;
+pub(crate) mod xml;
 
 use std::{
     collections::BTreeSet,
@@ -20,9 +24,16 @@ use std::{
 };
 
 use domain::{Fence, disk::Layer, id::DiskKeyId, image::FileKind};
-use drivers::{DriverError, LaunchSpec, SnapshotFile};
+use drivers::{DriverError, ErrorKind, LaunchSpec, SnapshotFile};
 
-use crate::{disk::layer::Disk, host::CallContext};
+use crate::{
+    background::Recheck,
+    context::{HostFiles, Stores},
+    store::{
+        disk::Disk,
+        path::{DiskPath, Kind},
+    },
+};
 use allocation::Allocation;
 use layers::Layers;
 use lvm::Access;
@@ -43,6 +54,9 @@ pub(crate) enum Origin<'a> {
     /// The content below the boundary `to` of another disk in the same store. The clone writes `layer`.
     Clone { of: &'a Disk, to: Layer, layer: Layer },
 }
+
+/// An original image, the disk that it becomes, and the most that it may have, MiB.
+pub(crate) type Import<'a> = (&'a str, Disk, u32);
 
 /// A state of a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +95,7 @@ pub(crate) trait DiskStore {
     fn exists(&self, disk: &Disk) -> Result<bool, DriverError>;
 
     /// QEMU's name for the file or image that the guest writes. Fails if the disk is missing or incomplete.
-    fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError>;
+    fn written(&self, disk: &Disk) -> Result<DiskPath, DriverError>;
 
     fn boundaries(&self, disk: &Disk) -> Result<BTreeSet<Layer>, DriverError>;
 
@@ -165,7 +179,7 @@ pub(crate) trait DiskStore {
     fn make_current(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError>;
 
     /// Removes all disks of a directory. Fails if a guest has one open.
-    fn remove(&self, directory: &Path) -> Result<(), DriverError>;
+    fn remove(&self, directory: &DiskPath) -> Result<(), DriverError>;
 
     /// Cuts off every process that still has the disk open, so that it cannot write beside a new guest. `may_exclude`
     /// is asked after they were listed, and only if there are any. Layers need nothing: QEMU locks files, and only
@@ -178,6 +192,17 @@ pub(crate) trait DiskStore {
         Ok(())
     }
 
+    /// Creates the missing disks from images of other programs in the same pool.
+    fn import_disks(&self, _: &[Import]) -> Result<(), DriverError> {
+        Err(DriverError::new(ErrorKind::Permanent, "disks can be imported only in a Ceph pool"))
+    }
+
+    /// Frees the space of boundaries up to `horizon` that are not `kept`, also while a guest runs. Layers are merged
+    /// instead, which needs the guest's QEMU.
+    fn tidy(&self, _: &Disk, _kept: &[Layer], _horizon: Layer) -> Result<Recheck, DriverError> {
+        Ok(Recheck::Never)
+    }
+
     /// Grows a disk to this size, MiB. Never shrinks it.
     fn grow(&self, disk: &Disk, size_mib: u32) -> Result<(), DriverError> {
         let bytes = u64::from(size_mib) << 20;
@@ -185,17 +210,12 @@ pub(crate) trait DiskStore {
     }
 }
 
-/// Whether a path is in a file system, and not on Ceph or a SAN.
-pub(crate) fn has_files(path: &Path) -> bool {
-    !rbd::is_rbd(path) && !lvm::is_lvm(path)
-}
-
-impl CallContext {
+impl Stores<'_> {
     /// The store of a directory, or of anything in it.
-    pub(crate) fn store_at(&self, path: &Path) -> Result<Box<dyn DiskStore>, DriverError> {
-        Ok(match rbd::is_rbd(path) {
-            true => Box::new(self.rbd(path)?),
-            false => Box::new(self.layers(path)?),
+    pub(crate) fn store_at(&self, path: &DiskPath) -> Result<Box<dyn DiskStore>, DriverError> {
+        Ok(match path.0 {
+            Kind::File(_) | Kind::Lvm(_) => Box::new(self.layers(path)?),
+            Kind::Rbd(_) => Box::new(self.rbd(path)?),
         })
     }
 
@@ -203,54 +223,61 @@ impl CallContext {
         self.store_at(&disk.first)
     }
 
-    pub(crate) fn layers(&self, path: &Path) -> Result<Layers, DriverError> {
-        let is_pooled = self.is_pooled(path);
+    pub(crate) fn layers(&self, path: &DiskPath) -> Result<Layers, DriverError> {
+        let is_pooled = self.files.is_pooled(path);
         let medium: Box<dyn medium::Medium> = match self.volumes(path, Access::Exclusive)? {
             Some(volumes) => Box::new(volumes),
-            None => Box::new(Files { owner: if is_pooled { self.qemu_user()? } else { None } }),
+            None => {
+                Box::new(Files { owner: if is_pooled { self.libvirt.qemu_user()? } else { None } })
+            }
         };
         Ok(Layers { is_pooled, medium })
     }
 
-    /// Whether a small image or volume that is no disk exists, such as that of UEFI variables.
-    pub(crate) fn has_blob(&self, path: &Path) -> Result<bool, DriverError> {
-        match self.volumes(path, Access::Exclusive)? {
-            Some(_) => Ok(path.is_symlink()),
-            None => self.rbd(path)?.has_file(path),
-        }
-    }
-
-    /// Replaces a file with the content of such an image or volume.
-    pub(crate) fn read_blob(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
-        match self.volumes(from, Access::Exclusive)? {
-            Some(_) => lvm::Volumes::read_file(from, to),
-            None => self.rbd(from)?.read_file(from, to),
-        }
-    }
-
-    /// Replaces such an image or volume with the content of a file.
-    pub(crate) fn write_blob(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
-        match self.volumes(to, Access::Exclusive)? {
-            Some(volumes) => volumes.write_file(from, to),
-            None => self.rbd(to)?.write_file(from, to),
-        }
-    }
-
-    pub(crate) fn rbd(&self, path: &Path) -> Result<rbd::Rbd, DriverError> {
+    fn rbd(&self, path: &DiskPath) -> Result<rbd::Rbd, DriverError> {
         Ok(rbd::Rbd::new(
             self.pools.ceph_of(path)?,
             self.rbd_answers.clone(),
-            self.socket_directory(),
+            self.files.socket_directory(),
         ))
     }
 
-    /// The directory for the sockets of exports, and for other files that last a moment.
-    pub(crate) fn socket_directory(&self) -> PathBuf {
-        self.state_directory().join("nbd")
+    /// Makes QEMU's user the permanent owner of a file if it is in a pool.
+    pub(crate) fn chown_if_pooled(&self, file: &DiskPath) -> Result<(), DriverError> {
+        match file.as_file() {
+            Some(path) if self.files.is_pooled(file) => self.libvirt.chown_to_qemu(path),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Cuts those disks at once whose storage keeps snapshots itself. After the inner error, none of them has the
+    /// boundary. After the outer one, some may have it.
+    pub(crate) fn cut_unlayered(
+        &self,
+        disks: &[Disk],
+        layer: Layer,
+    ) -> Result<Result<(), DriverError>, DriverError> {
+        let mut images = Vec::new();
+        for disk in disks.iter().filter(|disk| disk.layered().is_none()) {
+            images.push((self.rbd(&disk.first)?, disk));
+        }
+
+        let Err(error) = rbd::Rbd::cut_all(&images, layer) else { return Ok(Ok(())) };
+
+        let is_unchanged = error.kind != ErrorKind::Ambiguous
+            && images.iter().all(|(store, disk)| store.top(disk).is_ok_and(|top| top < layer));
+        if is_unchanged { Ok(Err(error)) } else { Err(error) }
     }
 
     /// See [`DiskStore::written`].
-    pub(crate) fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError> {
+    pub(crate) fn written(&self, disk: &Disk) -> Result<DiskPath, DriverError> {
         self.store(disk)?.written(disk)
+    }
+}
+
+impl HostFiles<'_> {
+    /// The directory for the sockets of exports, and for other files that last a moment.
+    pub(crate) fn socket_directory(&self) -> PathBuf {
+        self.state_directory().join("nbd")
     }
 }

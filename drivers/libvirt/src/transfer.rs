@@ -40,11 +40,12 @@ pub(crate) use receive::write_durably;
 
 use crate::{
     calls::CallKind,
+    context::{Disks, HostFiles},
     disk::{
         self,
         disk_space::file_system_space,
         in_use::is_shared_with_clone,
-        layer::{Disk, missing_layer},
+        layer::{LayeredDisk, missing_layer},
         reconcile::sync,
         volume,
     },
@@ -135,10 +136,10 @@ fn disks_in(
     launch: &LaunchSpec,
     volume: Option<VolumeId>,
     directory: &Path,
-) -> Result<Vec<Disk>, DriverError> {
+) -> Result<Vec<LayeredDisk>, DriverError> {
     let Some(id) = volume else { return Ok(disk::own_disks(launch, directory)) };
     let AttachedVolume { since, earlier_layers: earlier, .. } = attachment(launch, id)?.clone();
-    Ok(vec![Disk { since, earlier, ..volume::disk_in(directory) }])
+    Ok(vec![LayeredDisk { since, earlier, ..volume::disk_in(directory) }])
 }
 
 /// The image's disk, if it backs the disk at this position.
@@ -187,7 +188,7 @@ fn missing(launch: &LaunchSpec, part: Part) -> DriverError {
 #[async_trait]
 impl Transfers for LibvirtHost {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        self.with_disks(launch, CallContext::check_layers).await
+        self.with_disks(launch, |ctx, launch| ctx.disks().check_layers(launch)).await
     }
 
     async fn read_changes(
@@ -245,7 +246,7 @@ impl Transfers for LibvirtHost {
         let held = self.host.transfers.locks.take(vm).await;
         let remove = move |ctx: &CallContext| {
             ctx.transfers.end((vm, None, number));
-            let directory = ctx.replica_directory(vm, number);
+            let directory = ctx.files().replica_directory(vm, number);
             match std::fs::remove_dir_all(&directory) {
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
                 Err(error) => Err(io("the replica")(error)),
@@ -268,21 +269,21 @@ impl Transfers for LibvirtHost {
     }
 }
 
-impl CallContext {
+impl HostFiles<'_> {
     fn replica_directory(&self, vm: VmId, number: u64) -> PathBuf {
         self.state_directory().join("replicas").join(format!("{vm}.{number}"))
     }
+}
 
+impl Disks<'_> {
     fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let mut disks = self.own_disks(launch)?;
+        let mut disks = self.stores.own_disks(launch)?;
         for volume in launch.disks.volumes.iter().filter(|it| !it.read_only) {
-            disks.push(self.volume(launch, volume)?);
+            disks.push(self.stores.volume(launch, volume)?);
         }
         for disk in disks {
-            self.written(&disk)?;
-            if !disk.is_layered() {
-                continue;
-            }
+            self.stores.written(&disk)?;
+            let Some(disk) = disk.layered() else { continue };
             let stack = disk.stack()?;
             let is_shared = |layer| is_shared_with_clone(&disk.file(layer));
             let kept = disk.kept_layers(&launch.disks.kept_layers);
@@ -297,7 +298,9 @@ impl CallContext {
         }
         Ok(())
     }
+}
 
+impl CallContext {
     /// Checks that the VM's current disks are on this host and stay, and cancels their merges.
     fn settle_for_transfer(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let record = self.records.read(launch.vm)?.filter(|it| !(it.sending || it.receiving));
@@ -324,12 +327,17 @@ impl CallContext {
             self.settle_for_transfer(launch)?;
         }
         let directory = match (transfer.replica, transfer.volume) {
-            (Some(number), None) => self.replica_directory(launch.vm, number),
-            (Some(copy), Some(id)) => volume_directory(self.state_directory(), id, copy),
-            (None, None) => self.disk_directory(launch)?,
-            (None, Some(id)) => self.files_directory(&attachment(launch, id)?.files())?,
+            (Some(number), None) => self.files().replica_directory(launch.vm, number),
+            (Some(copy), Some(id)) => volume_directory(self.files().state_directory(), id, copy),
+            (None, None) => self.stores().disk_directory(launch)?.require_path()?.to_owned(),
+            (None, Some(id)) => self
+                .stores()
+                .files_directory(&attachment(launch, id)?.files())?
+                .require_path()?
+                .to_owned(),
         };
-        let (sockets, orphans) = (self.socket_directory(), self.orphans_directory());
+        let (sockets, orphans) =
+            (self.files().socket_directory(), self.files().orphans_directory());
         let mut receiver = Receiver { launch, transfer, directory, sockets, orphans, writer };
         let cursor = receiver.receive(chunk)?;
         if let Some(writer) = receiver.writer {

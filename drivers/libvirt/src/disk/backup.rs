@@ -10,15 +10,12 @@ use domain::{
 use drivers::{Backup, DriverError, ErrorKind, LaunchSpec, RestoreFiles, SnapshotFiles};
 
 use crate::{
-    disk::{
-        self,
-        layer::{Disk, disk_in_use_error},
-        snapshot::top_and_target,
-    },
+    context::Stores,
+    disk::{self, layer::disk_in_use_error, snapshot::top_and_target},
     host::{CallContext, LibvirtHost},
     libvirt::live::{self, AttachedDisk},
     record::Record,
-    store::{Source, State},
+    store::{Source, State, disk::Disk},
 };
 
 #[async_trait]
@@ -62,14 +59,14 @@ impl CallContext {
             return Err(missing());
         }
         let mut disks = BTreeMap::new();
-        for (id, disk) in self.disks_by_id(launch)? {
+        for (id, disk) in self.stores().disks_by_id(launch)? {
             if !disk.is_in_snapshot(snapshot) {
                 continue;
             }
-            let store = self.store(&disk)?;
+            let store = self.stores().store(&disk)?;
             store.written(&disk)?;
             // The layer's file exists before the guest is switched to it.
-            if self.guest_top(&attached, &disk)?.is_some_and(|(top, _)| top < snapshot)
+            if self.live_disks().guest_top(&attached, &disk)?.is_some_and(|(top, _)| top < snapshot)
                 || !store.boundaries(&disk)?.contains(&snapshot)
             {
                 return Err(missing());
@@ -77,7 +74,10 @@ impl CallContext {
             let since = since.filter(|since| disk.kept_layers(snapshots).contains(since));
             disks.insert(id, store.for_backup(&disk, snapshot, since)?);
         }
-        Ok(SnapshotFiles { disks, firmware: self.firmware_files_at(launch, &record, snapshot)? })
+        Ok(SnapshotFiles {
+            disks,
+            firmware: self.firmware().firmware_files_at(launch, &record, snapshot)?,
+        })
     }
 
     fn restore_files(
@@ -91,9 +91,9 @@ impl CallContext {
         // The snapshot before a restore in place keeps the present state.
         let firmware_directory =
             if launch.spec.has_firmware_disk() && wanted.contains(&DiskId::Root) {
-                Some(self.create_restored_directory(launch.vm)?)
+                Some(self.firmware().create_restored_directory(launch.vm)?)
             } else {
-                self.restored_firmware_directory(launch, &record)?
+                self.firmware().restored_firmware_directory(launch, &record)?
             };
         Ok(RestoreFiles { disks: disks.collect(), firmware_directory })
     }
@@ -109,7 +109,7 @@ impl CallContext {
         if record.offline || attached.is_some() && record.sending {
             return Err(DriverError::new(ErrorKind::Conflict, "the VM is being migrated"));
         }
-        let all = self.disks_by_id(launch)?;
+        let all = self.stores().disks_by_id(launch)?;
         let find = |id: &DiskId| {
             let message = format!("VM {} has no disk {id}", launch.name);
             Ok((*id, all.get(id).ok_or_else(|| DriverError::new(ErrorKind::Permanent, message))?))
@@ -118,16 +118,16 @@ impl CallContext {
         let is_wanted = |volume| wanted.contains(&DiskId::Volume(volume));
         for attachment in &launch.disks.volumes {
             if attached.is_none() || is_wanted(attachment.volume) {
-                self.ensure_volume(launch, attachment)?;
+                self.disks().ensure_volume(launch, attachment)?;
             }
         }
         if attached.is_none() {
             // Without the layer of a pending snapshot, the restore would overwrite that snapshot's content.
-            self.reconcile_offline(launch)?;
+            self.disks().reconcile_offline(launch)?;
         }
         let attached = attached.unwrap_or_default();
         let disks = disks.into_iter().map(|(id, disk)| {
-            let store = self.store(disk)?;
+            let store = self.stores().store(disk)?;
             if top_and_target(&attached, disk).is_some() {
                 return Err(disk_in_use_error(disk));
             }
@@ -137,7 +137,7 @@ impl CallContext {
         });
         let disks = disks.collect::<Result<_, DriverError>>()?;
         if record.blank && wanted.iter().any(|id| !matches!(id, DiskId::Volume(_))) {
-            record.blank = false;
+            record.mark_written();
             self.records.write(launch.vm, &record)?;
         }
         Ok(disks)
@@ -161,7 +161,7 @@ impl CallContext {
         launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<Option<Vec<AttachedDisk>>, DriverError> {
-        let domain = self.require_domain(launch.vm)?;
+        let domain = self.libvirt().require_domain(launch.vm)?;
         let is_active = match self.inspect(launch.vm, record)? {
             ObservedState::Running | ObservedState::Paused => true,
             ObservedState::Incoming
@@ -172,12 +172,14 @@ impl CallContext {
             ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => false,
         };
         if is_active && !record.sending {
-            self.repair_layers(launch.vm, record, &domain)?;
+            self.live_disks().repair_layers(launch.vm, record, &domain)?;
         }
-        self.cancel_merges(launch.vm)?;
+        self.merges().cancel_merges(launch.vm)?;
         is_active.then(|| live::disks(&domain)).transpose()
     }
+}
 
+impl Stores<'_> {
     pub(crate) fn disks_by_id(
         &self,
         launch: &LaunchSpec,

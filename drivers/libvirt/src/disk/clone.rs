@@ -11,13 +11,13 @@ use domain::{
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use crate::{
+    context::{Disks, Merges},
     disk::{
         self,
-        layer::{Disk, missing_layer},
+        layer::{LayeredDisk, missing_layer},
         qemu_img,
         reconcile::{remove_synced, sync},
     },
-    host::CallContext,
     libvirt::{block_job, error::io, live},
     store::{Origin, lvm::Access},
 };
@@ -25,27 +25,28 @@ use crate::{
 /// The most layers that a clone shares. A shared layer is never merged, so each one lengthens both disks for good.
 const SHARED_LAYERS_MAX: usize = 8;
 
-impl CallContext {
+impl Disks<'_> {
     /// Creates the missing disks of a clone. Existing disks are kept.
     pub(crate) fn clone_disks(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let Some(origin) = launch.disks.origin.filter(|_| !launch.disks_created) else {
             return Ok(());
         };
-        let directory = self.disk_directory(launch)?;
+        let directory = self.stores.disk_directory(launch)?;
         let pool = launch.spec.pool.clone().zip(launch.pool);
         let source_files = DiskFiles { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
-        let source_files = self.files_directory(&source_files)?;
-        let store = self.store_at(&directory)?;
-        self.cancel_merges_of(origin.vm)?;
+        let source_files = self.stores.files_directory(&source_files)?;
+        let store = self.stores.store_at(&directory)?;
+        self.merges.cancel_merges_of(origin.vm)?;
         let disks = disk::own_disks(launch, &directory);
         if launch.spec.has_firmware_disk()
-            && !disks
-                .first()
-                .map_or_else(|| self.firmware_disk(&directory)?.exists(), |it| store.exists(it))?
+            && !disks.first().map_or_else(
+                || self.firmware.firmware_disk(&directory)?.exists(),
+                |it| store.exists(it),
+            )?
         {
-            self.volumes(&source_files, Access::Read)?;
-            let mut archive = self.firmware_disk(&source_files)?.read()?;
-            self.install_firmware(
+            self.stores.volumes(&source_files, Access::Read)?;
+            let mut archive = self.firmware.firmware_disk(&source_files)?.read()?;
+            self.firmware.install_firmware(
                 launch,
                 &archive.snapshots.remove(&origin.to).unwrap_or_default(),
             )?;
@@ -55,12 +56,11 @@ impl CallContext {
                 continue;
             }
             let of = &disk.in_directory(&source_files);
-            self.volumes(&source_files, Access::Read)?;
+            self.stores.volumes(&source_files, Access::Read)?;
             if !store.boundaries(of)?.contains(&origin.to) {
                 let message = format!(
                     "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",
-                    origin.vm,
-                    of.first.display()
+                    origin.vm, of.first
                 );
                 return Err(DriverError::new(ErrorKind::Permanent, message));
             }
@@ -71,15 +71,17 @@ impl CallContext {
                 launch.fence,
             )?;
         }
-        self.cancel_merges_of(origin.vm)
+        self.merges.cancel_merges_of(origin.vm)
     }
+}
 
+impl Merges<'_> {
     /// Cancels merges of the source VM's read-only layers, because a layer that is being written cannot be opened by
     /// the clone. Shared layers are never merged again, since they now have two hard links.
     fn cancel_merges_of(&self, vm: VmId) -> Result<(), DriverError> {
         self.stop_merging(vm)?;
-        let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
-        if !domain.is_active().map_err(|error| self.failed(&error))? {
+        let Some(domain) = self.libvirt.find_domain(vm)? else { return Ok(()) };
+        if !domain.is_active().map_err(|error| self.libvirt.failed(&error))? {
             return Ok(());
         }
         for disk in live::disks(&domain)? {
@@ -94,13 +96,13 @@ impl CallContext {
 
 /// Creates a clone's top layer at `file`, on the content below `to`. Returns the layers that it must share.
 pub(crate) fn create_top(
-    source: &Disk,
+    source: &LayeredDisk,
     to: Layer,
     file: &Path,
     fence: Fence,
 ) -> Result<Vec<Layer>, DriverError> {
     let stack = source.stack()?;
-    let below = stack.below(to).ok_or_else(|| missing_layer(source, to))?;
+    let below = stack.below(to).ok_or_else(|| missing_layer(&source.to_disk(), to))?;
     let chain: Vec<_> = stack.chain(source.lowest_equal(below, &[])?).collect();
     let (copied, shared) = chain.split_at(chain.len().saturating_sub(SHARED_LAYERS_MAX));
     remove_synced(file)?;
@@ -117,8 +119,8 @@ pub(crate) fn create_top(
 
 /// Hard-links the shared layers. The lowest is linked last, so the clone is either missing or complete.
 pub(crate) fn link_layers(
-    source: &Disk,
-    clone: &Disk,
+    source: &LayeredDisk,
+    clone: &LayeredDisk,
     shared: &[Layer],
 ) -> Result<(), DriverError> {
     for layer in shared.iter().copied() {

@@ -18,15 +18,17 @@ use rustix::process::{Signal, set_parent_process_death_signal};
 
 use crate::{
     background::Recheck,
+    context::Merges,
     disk::{
         in_use::is_shared_with_clone,
-        layer::{Disk, LayerCleanup},
+        layer::{LayerCleanup, LayeredDisk},
         qemu_img,
         reconcile::{remove_synced, sync},
     },
-    host::{CallContext, lock},
+    host::lock,
     libvirt::{block_job::MERGE_MIB_PER_S, error::io},
     record::MergeWork,
+    store::disk::Disk,
 };
 
 /// A running or finished merge.
@@ -91,7 +93,7 @@ pub(crate) fn die_with_parent(command: &mut Command) -> &mut Command {
     }
 }
 
-impl CallContext {
+impl Merges<'_> {
     /// Performs the next cleanup step on the layers of a stopped guest. Skips disks in pools: without a local guest,
     /// the driver cannot know whether another host uses them.
     pub(crate) fn merge_offline(
@@ -99,11 +101,11 @@ impl CallContext {
         id: VmId,
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
-        let running = lock(&self.offline_merges).get(&id).cloned();
+        let running = lock(self.offline_merges).get(&id).cloned();
         let merged = match running.as_ref().map(|commit| commit.succeeded.get()) {
             Some(None) => return Ok(Recheck::Soon),
             Some(Some(succeeded)) => {
-                lock(&self.offline_merges).remove(&id);
+                lock(self.offline_merges).remove(&id);
                 if !succeeded {
                     return Ok(Recheck::Later);
                 }
@@ -112,7 +114,12 @@ impl CallContext {
             None => None,
         };
         let mut next = Recheck::Never;
-        for disk in stacks.disks.iter().filter(|disk| !self.is_pooled(&disk.first)) {
+        for disk in stacks
+            .disks
+            .iter()
+            .filter(|disk| !self.files.is_pooled(&disk.first))
+            .filter_map(Disk::layered)
+        {
             let kept = disk.kept_layers(&stacks.kept);
             let stack = disk.stack()?;
             match stack
@@ -130,14 +137,14 @@ impl CallContext {
                 {
                     sync(&disk.file(*base))?;
                     if let Some(above) = above {
-                        set_backing(disk, *above, *base)?;
+                        set_backing(&disk, *above, *base)?;
                     }
                     remove_synced(&disk.file(*top))?;
                     return Ok(Recheck::Soon);
                 }
                 Some(LayerCleanup::Merge { top, .. }) => {
                     let commit = OfflineMerge::start(disk.file(*top))?;
-                    lock(&self.offline_merges).insert(id, commit);
+                    lock(self.offline_merges).insert(id, commit);
                     return Ok(Recheck::Soon);
                 }
             }
@@ -148,7 +155,7 @@ impl CallContext {
     /// Cancels the merge of a stopped guest's layers and waits for it to end, so that the disks can be used.
     pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
         const TIMEOUT: Duration = Duration::from_secs(10);
-        let Some(commit) = lock(&self.offline_merges).get(&id).cloned() else { return Ok(()) };
+        let Some(commit) = lock(self.offline_merges).get(&id).cloned() else { return Ok(()) };
         commit.is_cancelled.store(true, Ordering::SeqCst);
         let started = std::time::Instant::now();
         while commit.succeeded.get().is_none() {
@@ -158,12 +165,16 @@ impl CallContext {
             }
             std::thread::sleep(POLL_INTERVAL / 4);
         }
-        lock(&self.offline_merges).remove(&id);
+        lock(self.offline_merges).remove(&id);
         Ok(())
     }
 }
 
 /// Changes a layer's backing file to `base`, which must have the same content as the old one.
-pub(crate) fn set_backing(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
+pub(crate) fn set_backing(
+    disk: &LayeredDisk,
+    layer: Layer,
+    base: Layer,
+) -> Result<(), DriverError> {
     qemu_img::set_backing(&disk.file(layer), (disk.name(base).as_ref(), FileKind::Qcow2))
 }

@@ -28,10 +28,11 @@ use rustix::{
 use tokio::sync::watch;
 
 use crate::{
-    disk::{commit::die_with_parent, layer::Disk, qcow2, reconcile::sync},
-    host::{CallContext, lock},
+    context::Copies,
+    disk::{commit::die_with_parent, qcow2, reconcile::sync},
+    host::lock,
     libvirt::error::io,
-    store::{Source, has_files},
+    store::{Source, disk::Disk},
 };
 
 /// A copy is cancelled if it is not polled for this long.
@@ -64,7 +65,7 @@ pub(crate) struct DiskCopy {
 impl DiskCopy {
     /// Whether its layers are copied as files. Otherwise their content is replayed.
     pub(crate) fn copies_files(&self) -> bool {
-        has_files(&self.from.first) && has_files(&self.to.first) && self.key.is_none()
+        self.from.first.as_file().and(self.to.first.as_file()).is_some() && self.key.is_none()
     }
 }
 
@@ -146,7 +147,7 @@ impl CopyJob {
     }
 }
 
-impl CallContext {
+impl Copies<'_> {
     /// Copies all of these disks that no guest writes.
     pub(crate) fn copy_disks(
         &self,
@@ -155,7 +156,7 @@ impl CallContext {
         job: &CopyJob,
     ) -> Result<(), DriverError> {
         for DiskCopy { to, .. } in disk_copies {
-            self.store(to)?.begin_copy(to, fence)?;
+            self.stores.store(to)?.begin_copy(to, fence)?;
         }
         match disk_copies.iter().all(DiskCopy::copies_files) {
             true => self.copy_layers(disk_copies, job),
@@ -168,6 +169,8 @@ impl CallContext {
     fn copy_layers(&self, disk_copies: &[DiskCopy], job: &CopyJob) -> Result<(), DriverError> {
         let mut files = Vec::new();
         for DiskCopy { from, to, top_layer, .. } in disk_copies {
+            let from = from.require_layered()?;
+            let to = to.require_layered()?;
             for layer in from.stack()?.layers().filter(|layer| Some(*layer) != *top_layer) {
                 let (from, to) = (from.file(layer), to.file(layer));
                 let size_bytes = from.metadata().map_err(io("the disk"))?.len();
@@ -182,10 +185,11 @@ impl CallContext {
                 Some(image) if image.is_absolute() => convert(&from, &to, job)?,
                 Some(_) | None => copy_file(&from, &to, job)?,
             }
-            self.chown_if_pooled(&to)?;
+            self.stores.chown_if_pooled(&to.into())?;
         }
         disk_copies.iter().try_for_each(|disk_copy| {
-            sync(disk_copy.to.first.parent().unwrap_or(&disk_copy.to.first))
+            let first = disk_copy.to.first.require_path()?;
+            sync(first.parent().unwrap_or(first))
         })
     }
 }

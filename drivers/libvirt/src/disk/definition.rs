@@ -1,6 +1,6 @@
 //! Updates the definition of a stopped guest whose disk layers may have changed.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use drivers::{DriverError, ErrorKind};
 use quick_xml::{
@@ -9,16 +9,12 @@ use quick_xml::{
 };
 
 use crate::{
-    disk::{
-        encryption,
-        layer::{self, Disk},
-    },
     guest::cdrom,
-    store::{lvm, rbd},
+    store::{disk::Disk, path::DiskPath},
 };
 
 /// Returns the file or image of a disk that is written.
-type Written<'a> = &'a dyn Fn(&Disk) -> Result<PathBuf, DriverError>;
+type Written<'a> = &'a dyn Fn(&Disk) -> Result<DiskPath, DriverError>;
 
 /// Points each disk at its current top layer, and removes `backingStore` elements: libvirt detects the chain itself.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
@@ -78,17 +74,12 @@ fn update_source<'a>(
     element: BytesStart<'a>,
     written: Written,
 ) -> Result<BytesStart<'a>, DriverError> {
-    let path =
-        source_path(&element)?.filter(|path| rbd::is_rbd(path) || encryption::is_layer(path));
+    let path = source_path(&element)?.filter(DiskPath::is_layer);
     let Some(path) = path.filter(|_| element.name().as_ref() == "source") else {
         return Ok(element);
     };
-    let top = written(&Disk::from_first_file(layer::split_path(&path).0))?;
-    let (key, value) = match rbd::split(&top) {
-        Some((pool, image)) => ("name", format!("{pool}/{image}")),
-        None if lvm::is_lvm(&top) => ("dev", top.to_string_lossy().into_owned()),
-        None => ("file", top.to_string_lossy().into_owned()),
-    };
+    let top = written(&Disk::from_first_file(path.split_layer().0))?;
+    let (key, value) = top.to_source();
     let mut updated = BytesStart::new("source");
     for attribute in element.attributes() {
         let attribute = attribute.map_err(|error| xml_error(&error))?;
@@ -101,14 +92,13 @@ fn update_source<'a>(
 }
 
 /// The file, logical volume or RBD image that a `<source>` element names.
-pub(crate) fn source_path(element: &BytesStart) -> Result<Option<PathBuf>, DriverError> {
-    Ok(match attribute(element, "protocol")?.as_deref() {
-        Some("rbd") => attribute(element, "name")?.as_deref().map(rbd::path),
-        Some(_) | None => {
-            let volume = attribute(element, "dev")?.map(PathBuf::from).filter(|it| lvm::is_lvm(it));
-            attribute(element, "file")?.map(PathBuf::from).or(volume)
-        }
-    })
+pub(crate) fn source_path(element: &BytesStart) -> Result<Option<DiskPath>, DriverError> {
+    Ok(DiskPath::from_source(
+        attribute(element, "protocol")?.as_deref(),
+        attribute(element, "name")?.as_deref(),
+        attribute(element, "file")?.as_deref(),
+        attribute(element, "dev")?.as_deref(),
+    ))
 }
 
 fn attribute(element: &BytesStart, name: &str) -> Result<Option<String>, DriverError> {
@@ -140,7 +130,8 @@ mod tests {
         let new = format!(
             "<disk><source file=\"{at}/root.4.qcow2\" index=\"1\"/></disk><disk><source file='{at}/seed.iso'/></disk>"
         );
-        assert_eq!(with_top_layers(&old, &Disk::top_file).unwrap(), new);
+        let written = |disk: &Disk| Ok(disk.require_layered()?.top_file()?.into());
+        assert_eq!(with_top_layers(&old, &written).unwrap(), new);
     }
 
     #[test]

@@ -1,7 +1,5 @@
 //! The `<disk>` element, for a definition, for hotplug and for the target of a mirror.
 
-mod source;
-
 use std::{
     fs::File,
     os::unix::fs::OpenOptionsExt,
@@ -11,8 +9,8 @@ use std::{
 use drivers::{DriverError, ErrorKind};
 use serde::Serialize;
 
-use source::Backing;
-pub(crate) use source::{Format, Source};
+pub(crate) use crate::store::xml::{Format, Source};
+use crate::store::{path::DiskPath, xml::Backing};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename = "disk")]
@@ -100,7 +98,7 @@ impl DiskDevice {
                 io: None,
                 io_thread: None,
             },
-            backing: source.backing(source.path()),
+            backing: source.path().as_path().and_then(|top| source.backing(top)),
             source,
             target: Target { device: target, bus: "virtio" },
             serial: None,
@@ -167,7 +165,7 @@ impl DiskDevice {
     }
 
     /// The top layer.
-    pub(crate) const fn file(&self) -> &PathBuf {
+    pub(crate) const fn file(&self) -> &DiskPath {
         self.source.path()
     }
 

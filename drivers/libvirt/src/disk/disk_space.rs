@@ -10,9 +10,9 @@ use drivers::{DriverError, ErrorKind, HaltReason};
 use virt::domain::Domain;
 
 use crate::{
+    context::Libvirt,
     host::CallContext,
     libvirt::{live, observe::DomainState},
-    store::lvm,
 };
 
 /// Size and free space of the file system that holds `path`. Blocks reserved for root are not free, because QEMU does
@@ -34,7 +34,9 @@ impl CallContext {
             states: self.pools.states(),
         })
     }
+}
 
+impl Libvirt<'_> {
     /// Whether the guest was paused by a full disk that is still full. If resumed, it would pause again at once.
     pub(crate) fn waits_for_space(
         &self,
@@ -49,13 +51,7 @@ impl CallContext {
 
 /// Whether any writable disk of the guest is on a full file system or volume.
 fn has_full_disk(domain: &Domain) -> Result<bool, DriverError> {
-    /// A guest would fill less than this almost at once.
-    const FREE_MIB_MIN: u64 = 16;
-    let mut writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
-    Ok(writable.any(|disk| match lvm::is_lvm(&disk.file) {
-        true => lvm::is_nearly_full(&disk.file),
-        false => file_system_space(&disk.file).is_ok_and(|space| space.free_mib < FREE_MIB_MIN),
-    }))
+    Ok(live::disks(domain)?.iter().any(|disk| disk.is_writable && disk.file.is_nearly_full()))
 }
 
 #[cfg(test)]

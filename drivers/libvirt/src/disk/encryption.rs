@@ -17,11 +17,12 @@ use domain::id::DiskKeyId;
 use drivers::{DiskKey, DriverError, Encryption, ErrorKind, LaunchSpec};
 use serde_json::{Value, json};
 
-use super::{layer::Disk, qcow2};
+use super::qcow2;
 use crate::{
-    host::{CallContext, LibvirtHost, lock},
+    context::{Libvirt, Stores},
+    host::{LibvirtHost, lock},
     libvirt::error::io,
-    store::lvm,
+    store::{disk::Disk, path::qemu_options},
 };
 
 const LAYER: &str = "a layer of the disk";
@@ -107,17 +108,12 @@ pub(crate) fn is_layer(path: &Path) -> bool {
 /// The name by which QEMU's tools open a qcow2 file with its backing chain. Each encrypted layer needs the key.
 pub(crate) fn qemu_name(file: &Path) -> Result<PathBuf, DriverError> {
     let Some(key) = key_of(file)? else { return Ok(file.to_owned()) };
-    Ok(json_name(file_options(file), key, layers_below(file)?.len()))
+    Ok(json_name(qemu_options(file), key, layers_below(file)?.len()))
 }
 
 /// Like `qemu_name`, for a tool that does not open the backing chain.
 pub(super) fn qemu_name_without_backing(file: &Path) -> Result<PathBuf, DriverError> {
-    Ok(key_of(file)?.map_or_else(|| file.to_owned(), |key| json_name(file_options(file), key, 0)))
-}
-
-fn file_options(file: &Path) -> Value {
-    let driver = if lvm::is_lvm(file) { "host_device" } else { "file" };
-    json!({ "driver": driver, "filename": file.to_string_lossy() })
+    Ok(key_of(file)?.map_or_else(|| file.to_owned(), |key| json_name(qemu_options(file), key, 0)))
 }
 
 /// QEMU's name for encrypted qcow2 content in `storage`, with this many encrypted layers below it.
@@ -140,7 +136,7 @@ pub(crate) fn file_in(name: &Path) -> Option<PathBuf> {
     serde_json::from_str::<Value>(options).ok()?["file"]["filename"].as_str().map(Into::into)
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Gives libvirt a key under its id, if this process has it. libvirt keeps it only in memory, and never returns it.
     pub(crate) fn define_key(&self, id: DiskKeyId) -> Result<(), DriverError> {
         let Some(passphrase) = passphrase(id) else { return Ok(()) };
@@ -150,7 +146,9 @@ impl CallContext {
             .and_then(|it| it.set_value(passphrase.as_bytes(), 0))
             .map_err(|error| self.failed(&error))
     }
+}
 
+impl Stores<'_> {
     /// Checks the encryption of all the VM's disks. Until a move has ended, some may have only their plain original.
     pub(crate) fn check_encrypted(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         if launch.disks.keys().next().is_none() || launch.disks.may_have_pivoted() {
@@ -166,7 +164,7 @@ impl CallContext {
         }
         let message = format!(
             "the disk {} has a layer that is not encrypted with its key; restore it from a backup",
-            disk.first.display()
+            disk.first
         );
         Err(DriverError::new(ErrorKind::Permanent, message))
     }

@@ -8,7 +8,7 @@ use domain::id::VmId;
 use drivers::DriverError;
 use virt::domain::Domain;
 
-use crate::host::CallContext;
+use crate::context::Libvirt;
 
 /// Longest freeze, counted from the agent's response.
 const FREEZE_DURATION_MAX: Duration = Duration::from_secs(10);
@@ -37,7 +37,7 @@ pub(crate) struct ThawResult {
     pub(crate) is_thawed: bool,
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Freezes the file systems of a guest that has an agent. Returns `None` if the agent does not freeze them. After an
     /// error the guest may be frozen.
     pub(crate) fn freeze(

@@ -9,19 +9,21 @@ use domain::id::VmId;
 use drivers::DriverError;
 
 use crate::{
+    context::Merges,
     disk::in_use::is_shared_with_clone,
     guest::process::Process,
-    host::{CallContext, lock},
+    host::lock,
     libvirt::{block_job, live},
     record::MergeWork,
+    store::disk::Disk,
 };
 
-impl CallContext {
+impl Merges<'_> {
     /// Cancels the merges of a VM's layers. Runs under the instance's lock. Without a hold they begin again afterwards.
     pub(super) fn cancel_merges(&self, vm: VmId) -> Result<(), DriverError> {
         self.stop_merging(vm)?;
-        let Some(domain) = self.find_domain(vm)? else { return Ok(()) };
-        if !domain.is_active().map_err(|error| self.failed(&error))? {
+        let Some(domain) = self.libvirt.find_domain(vm)? else { return Ok(()) };
+        if !domain.is_active().map_err(|error| self.libvirt.failed(&error))? {
             return Ok(());
         }
         let mut writable = live::disks(&domain)?.into_iter().filter(|disk| disk.is_writable);
@@ -34,14 +36,14 @@ impl CallContext {
             return Ok(true);
         }
         // The driver's own merge is such a tool.
-        if lock(&self.offline_merges).contains_key(&vm) {
+        if lock(self.offline_merges).contains_key(&vm) {
             return Ok(false);
         }
         let tools = Process::find_disk_tools();
         if tools.is_empty() {
             return Ok(false);
         }
-        for disk in &work.disks {
+        for disk in work.disks.iter().filter_map(Disk::layered) {
             let stack = disk.stack()?;
             // A shared layer may be open for a clone, and is never merged into.
             let files = stack.layers().map(|layer| disk.file(layer));

@@ -2,6 +2,7 @@
 //! file before removing it.
 
 use std::{
+    fmt::Display,
     fs::{File, OpenOptions},
     io::ErrorKind as Io,
     os::unix::fs::MetadataExt,
@@ -14,8 +15,8 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 use crate::{adopt::original_path, libvirt::error::io};
 
 /// The error for a file that is still in use.
-pub(crate) fn in_use_error(file: &Path) -> DriverError {
-    DriverError::new(ErrorKind::Transient, format!("{} is still in use", file.display()))
+pub(crate) fn in_use_error(file: impl Display) -> DriverError {
+    DriverError::new(ErrorKind::Transient, format!("{file} is still in use"))
 }
 
 /// Locks a file against QEMU until the result is dropped. Fails while a guest has it open. `None` if the file is
@@ -28,7 +29,7 @@ pub(crate) fn lock_if_unused(file: &Path) -> Result<Option<File>, DriverError> {
     // A file that is shared with a clone needs no lock: the clone's link keeps it.
     if !is_shared_with_clone(file) {
         fcntl_lock(&opened, FlockOperation::NonBlockingLockExclusive)
-            .map_err(|_| in_use_error(file))?;
+            .map_err(|_| in_use_error(file.display()))?;
     }
     Ok(Some(opened))
 }

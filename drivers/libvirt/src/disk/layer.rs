@@ -12,109 +12,43 @@ use std::{
 
 use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
-use serde::{Deserialize, Serialize};
 
-use crate::{
-    disk::qcow2,
-    libvirt::error::io,
-    store::{lvm, rbd},
-};
+use crate::{disk::qcow2, libvirt::error::io, store::disk::Disk};
 
-/// A disk of a VM.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Disk {
-    /// The file of the disk's first (lowest) layer, such as `root.qcow2`. Layer 4 is then `root.4.qcow2` in the same
-    /// directory. On Ceph it is the name of an image, without the suffix.
-    pub(crate) first: PathBuf,
-    /// The disk is in every snapshot of the VM with a higher layer number than this. `Layer::FIRST` for a VM's own
-    /// disks.
-    pub(crate) since: Layer,
-    /// Layers of older snapshots that also include the disk, possibly snapshots of other VMs.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) earlier: Vec<Layer>,
-}
+/// A disk whose layers the driver can open: files, or logical volumes.
+pub(crate) type LayeredDisk = Disk<PathBuf>;
 
-const SUFFIX: &str = ".qcow2";
-
-fn suffix(path: &Path) -> &'static str {
-    if rbd::is_rbd(path) { "" } else { SUFFIX }
-}
+pub(crate) const SUFFIX: &str = ".qcow2";
 
 /// Splits a layer's path into the disk's first file and the layer. A file without a layer number is its own first
 /// layer.
 pub(crate) fn split_path(file: &Path) -> (PathBuf, Layer) {
-    let (name, suffix) =
-        (file.file_name().and_then(|name| name.to_str()).unwrap_or_default(), suffix(file));
-    let parts = name.strip_suffix(suffix).and_then(|name| name.rsplit_once('.'));
-    let numbered = parts.and_then(|(stem, number)| {
-        let number: u64 = number.parse().ok().filter(|it: &u64| it.to_string() == number)?;
-        (number > 0).then(|| (file.with_file_name(format!("{stem}{suffix}")), number))
-    });
-    numbered.map_or_else(
-        || (file.to_owned(), Layer::FIRST),
-        |(first, number)| (first, Layer::from_u64(number)),
-    )
+    let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    match name.strip_suffix(SUFFIX).and_then(split_name) {
+        Some((stem, layer)) => (file.with_file_name(format!("{stem}{SUFFIX}")), layer),
+        None => (file.to_owned(), Layer::FIRST),
+    }
 }
 
-/// The path of an entry in a directory of any store.
-pub(crate) fn join(directory: &Path, name: &str) -> PathBuf {
-    if rbd::is_rbd(directory) { rbd::join(directory, name) } else { directory.join(name) }
+/// Splits `root.4` into `root` and layer 4. `None` for a name without a layer number.
+pub(crate) fn split_name(name: &str) -> Option<(&str, Layer)> {
+    let (stem, digits) = name.rsplit_once('.')?;
+    let number: u64 = digits.parse().ok()?;
+    (number > 0 && number.to_string() == digits).then_some((stem, Layer::from_u64(number)))
 }
 
-/// The name that [`join`] was given.
-pub(crate) fn entry_name(path: &Path) -> &str {
-    rbd::name_in_directory(path).or_else(|| path.file_name()?.to_str()).unwrap_or_default()
-}
-
-impl Disk {
-    /// A disk that the VM was created with, and that is therefore in all its snapshots.
-    pub(crate) fn from_first_file(first: PathBuf) -> Disk {
-        Disk { first, since: Layer::FIRST, earlier: Vec::new() }
-    }
-
-    /// Like `from_first_file`, for the disk with this name in a directory.
-    pub(crate) fn named(directory: &Path, name: &str) -> Disk {
-        Disk::from_first_file(join(directory, &format!("{name}{}", suffix(directory))))
-    }
-
-    /// The same disk in another directory.
-    pub(crate) fn in_directory(&self, directory: &Path) -> Disk {
-        let name = entry_name(&self.first).trim_end_matches(SUFFIX);
-        Disk { first: Disk::named(directory, name).first, ..self.clone() }
-    }
-
-    /// Whether it is a stack of files. The methods that read its layers need that.
-    pub(crate) fn is_layered(&self) -> bool {
-        !rbd::is_rbd(&self.first)
-    }
-
+impl LayeredDisk {
     /// The file of a layer.
     pub(crate) fn file(&self, layer: Layer) -> PathBuf {
         if layer == Layer::FIRST {
             return self.first.clone();
         }
-        match self.is_layered() {
-            true => self.first.with_extension(format!("{}{SUFFIX}", layer.as_u64())),
-            false => format!("{}.{}", self.first.display(), layer.as_u64()).into(),
-        }
+        self.first.with_extension(format!("{}{SUFFIX}", layer.as_u64()))
     }
 
     /// A layer's file name. Backing paths are only file names, so that a directory of layers can be moved.
     pub(crate) fn name(&self, layer: Layer) -> String {
         self.file(layer).file_name().unwrap_or_default().to_string_lossy().into_owned()
-    }
-
-    /// Whether the snapshot with this layer includes the disk.
-    pub(crate) fn is_in_snapshot(&self, snapshot: Layer) -> bool {
-        snapshot > self.since || self.earlier.contains(&snapshot)
-    }
-
-    /// The layers of this disk that snapshots need, and that must not be merged. `snapshots` has the layer of each
-    /// snapshot of the VM.
-    pub(crate) fn kept_layers(&self, snapshots: &[Layer]) -> Vec<Layer> {
-        let newer = snapshots.iter().filter(|layer| **layer > self.since);
-        self.earlier.iter().chain(newer).copied().collect()
     }
 
     /// Reads the existing layers from the directory.
@@ -177,32 +111,19 @@ impl Disk {
         let stack = self.stack()?;
         match stack.top() {
             Some(top) if stack.is_complete() => Ok(self.file(top)),
-            Some(_) | None => Err(missing_disk_error(&self.first)),
+            Some(_) | None => Err(self.to_disk().first.missing_error()),
         }
     }
 }
 
-/// The error for a missing disk that has been written to.
-pub(crate) fn missing_disk_error(disk: &Path) -> DriverError {
-    let remedy = match disk {
-        _ if rbd::is_rbd(disk) => "restore its image",
-        _ if lvm::is_lvm(disk) => "restore its logical volume",
-        _ => "mount its file system",
-    };
-    let message = format!(
-        "the VM's disk {} is missing: {remedy} and start the VM again; if the disk is lost for good, delete the VM",
-        disk.display()
-    );
-    DriverError::new(ErrorKind::Permanent, message)
-}
-
 pub(crate) fn missing_layer(disk: &Disk, layer: Layer) -> DriverError {
-    DriverError::new(ErrorKind::NotFound, format!("the layer {} is missing", disk.name(layer)))
+    let path = disk.path(layer).to_string();
+    let name = path.rsplit('/').next().unwrap_or_default();
+    DriverError::new(ErrorKind::NotFound, format!("the layer {name} is missing"))
 }
 
 pub(crate) fn disk_in_use_error(disk: &Disk) -> DriverError {
-    let message =
-        format!("the disk {} is in use; stop the guest that has it", disk.first.display());
+    let message = format!("the disk {} is in use; stop the guest that has it", disk.first);
     DriverError::new(ErrorKind::Conflict, message)
 }
 

@@ -19,10 +19,11 @@ use virt::domain::Domain;
 
 use crate::{
     background::Recheck,
+    context::LiveDisks,
     disk::{
         freeze::thaw,
         in_use::{in_use_error, is_shared_with_clone, lock_if_unused},
-        layer::{Disk, LayerCleanup, LayerStack},
+        layer::{LayerCleanup, LayerStack, LayeredDisk},
         reconcile::sync,
         snapshot::top_and_target,
     },
@@ -35,7 +36,7 @@ use crate::{
         observe,
     },
     record::{HoldReason, MergeWork, Record},
-    store::has_files,
+    store::path::DiskPath,
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -45,7 +46,7 @@ impl CallContext {
     /// Performs the next cleanup step on a VM's layers. Runs under the instance's lock and never waits long.
     pub(crate) fn clean_up_layers(&self, id: VmId) -> Result<Recheck, DriverError> {
         let Some(mut record) = self.records.read(id)? else { return Ok(Recheck::Never) };
-        self.resume_held_guest(id, &mut record)?;
+        self.live_disks().resume_held_guest(id, &mut record)?;
         if record.held.is_some() {
             return Ok(Recheck::Later);
         }
@@ -56,10 +57,10 @@ impl CallContext {
             return Ok(Recheck::Later);
         }
         let mut next = Recheck::Never;
-        for disk in stacks.disks.extract_if(.., |disk| !disk.is_layered()) {
+        for disk in stacks.disks.extract_if(.., |disk| disk.layered().is_none()) {
             let (kept, horizon) =
                 (disk.kept_layers(&stacks.kept), stacks.horizon.unwrap_or_default());
-            next = next.min(self.rbd(&disk.first)?.tidy(&disk, &kept, horizon)?);
+            next = next.min(self.stores().store(&disk)?.tidy(&disk, &kept, horizon)?);
         }
         Ok(if stacks.disks.is_empty() {
             next
@@ -74,33 +75,38 @@ impl CallContext {
         record: &mut Record,
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
-        if self.must_merges_wait(id, stacks)? {
+        if self.merges().must_merges_wait(id, stacks)? {
             return Ok(Recheck::Later);
         }
         match self.inspect(id, record)? {
-            ObservedState::Running => self.merge_live(id, record, stacks),
-            ObservedState::Ready | ObservedState::Stopped(_) => self.merge_offline(id, stacks),
+            ObservedState::Running => self.live_disks().merge_live(id, record, stacks),
+            ObservedState::Ready | ObservedState::Stopped(_) => {
+                self.merges().merge_offline(id, stacks)
+            }
             ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                 Ok(Recheck::Later)
             }
             ObservedState::Absent => Ok(Recheck::Never),
         }
     }
+}
 
+impl LiveDisks<'_> {
     fn merge_live(
         &self,
         id: VmId,
         record: &mut Record,
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt.require_domain(id)?;
         // A crash of the driver can leave links to removed SAN volumes. Drop them first.
-        self.refresh_volumes(&domain)?;
+        self.stores.refresh_volumes(&domain)?;
         self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;
         let mut next = Recheck::Never;
         for disk in &stacks.disks {
             let Some((top, target)) = top_and_target(&attached, disk) else { continue };
+            let disk = &disk.require_layered()?;
             let kept = disk.kept_layers(&stacks.kept);
             self.remove_blank_layers(record, disk, top, |layer| !kept.contains(&layer))?;
             let stack = disk.stack()?;
@@ -134,7 +140,7 @@ impl CallContext {
         &self,
         record: &Record,
         (domain, attached): (&Domain, &AttachedDisk),
-        (disk, stack, top): (&Disk, &LayerStack, Layer),
+        (disk, stack, top): (&LayeredDisk, &LayerStack, Layer),
         kept: &[Layer],
     ) -> Result<Recheck, DriverError> {
         let mut next = Recheck::Never;
@@ -159,7 +165,7 @@ impl CallContext {
         }
         if let (Recheck::Never, Some((merged, base))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
-            self.layers(&lower)?.prepare_merge(&upper, &lower)?;
+            self.stores.layers(&lower.as_path().into())?.prepare_merge(&upper, &lower)?;
             block_job::start_merge(domain, &attached.target, (&upper, &lower), merged == top)?;
             return Ok(Recheck::Soon);
         }
@@ -176,14 +182,14 @@ impl CallContext {
         record: &mut Record,
     ) -> Result<(), DriverError> {
         let Some(held) = record.held.clone() else { return Ok(()) };
-        let domain = self.find_domain(id)?;
+        let domain = self.libvirt.find_domain(id)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
         // A guest that has ended needs nothing: its layers are valid as they are.
         if let Some(domain) = domain
-            && is_active.map_err(|error| self.failed(&error))?
+            && is_active.map_err(|error| self.libvirt.failed(&error))?
         {
             match held {
-                HoldReason::Frozen if !self.has_agent(&domain)? => return Ok(()),
+                HoldReason::Frozen if !self.libvirt.has_agent(&domain)? => return Ok(()),
                 HoldReason::Frozen if !thaw(&domain) => {
                     let message = "the guest agent failed to thaw the file systems";
                     return Err(DriverError::new(ErrorKind::Transient, message));
@@ -213,11 +219,11 @@ impl CallContext {
         domain: &Domain,
         file: &Path,
     ) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt.failed(&error);
         if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
         }
-        let writes = |disk: &AttachedDisk| disk.file == file;
+        let writes = |disk: &AttachedDisk| disk.file.as_path() == Some(file);
         if let Some(disk) = live::disks(domain)?.into_iter().find(writes)
             && block_job::merge_job(domain, &disk.target)?.is_some()
             && let Err(error) = block_job::pivot_or_cancel(domain, &disk.target, true)
@@ -246,18 +252,19 @@ impl CallContext {
         file: &Path,
     ) -> Result<(), DriverError> {
         if record.process.is_some_and(|process| process.has_open(file)) {
-            return Err(in_use_error(file));
+            return Err(in_use_error(file.display()));
         }
         // LVM refuses to remove a volume that is open.
-        let lock = has_files(file).then(|| lock_if_unused(file)).transpose()?;
+        let location = DiskPath::from(file);
+        let lock = location.as_file().map(lock_if_unused).transpose()?;
         if matches!(lock, Some(None)) {
             return Ok(());
         }
         // In a pool, another host may start the VM as soon as the local guest has ended, but not before.
-        if self.is_pooled(file) && !record.process.is_some_and(Process::is_alive) {
-            return Err(in_use_error(file));
+        if self.files.is_pooled(&location) && !record.process.is_some_and(Process::is_alive) {
+            return Err(in_use_error(file.display()));
         }
-        self.layers(file)?.remove_layer(file)
+        self.stores.layers(&location)?.remove_layer(file)
     }
 }
 
@@ -265,7 +272,7 @@ impl CallContext {
 /// pivot, the old top stays open and libvirt keeps listing it, although the guest writes to the layer below.
 fn close_if_unused(domain: &Domain, file: &Path) -> Result<bool, DriverError> {
     let graph = BlockGraph::read(domain)?;
-    match graph.file(file) {
+    match graph.file(&file.into()) {
         Some(open) if open.is_top() => Ok(false),
         Some(open) => graph.close(open).map(|()| true),
         None => Ok(true),

@@ -1,7 +1,6 @@
 //! Mirrors the layers that a running guest writes, then pauses the guest briefly and pivots it to the copies.
 
 use std::{
-    path::{Path, PathBuf},
     sync::atomic::Ordering,
     time::{Duration, Instant},
 };
@@ -17,16 +16,15 @@ use serde::{Deserialize, Serialize};
 use virt::domain::Domain;
 
 use crate::{
+    context::LiveDisks,
     disk::{
         copy::{CopyJob, DiskCopy, GuestState},
         device::DiskDevice,
-        layer::{self, Disk},
         qcow2, qemu_img,
         reconcile::sync,
         relocate::MoveStep,
         snapshot::{disk_not_attached, top_and_target},
     },
-    host::CallContext,
     libvirt::{
         block_graph::BlockGraph,
         block_job,
@@ -35,7 +33,7 @@ use crate::{
         observe,
     },
     record::{HoldReason, Record},
-    store::rbd,
+    store::{disk::Disk, path::DiskPath},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -45,8 +43,8 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DiskPivot {
-    from: PathBuf,
-    to: PathBuf,
+    from: DiskPath,
+    to: DiskPath,
     /// Whether to resume the guest afterwards. False if it was already paused.
     #[serde(rename = "goes_on")]
     resumes: bool,
@@ -65,7 +63,7 @@ pub(crate) struct ActiveGuest<'a> {
     pub(crate) guest_state: GuestState,
 }
 
-impl CallContext {
+impl LiveDisks<'_> {
     /// Performs the next step of moving a running guest's disks.
     pub(crate) fn move_live(
         &self,
@@ -84,9 +82,7 @@ impl CallContext {
             disks.extend(disk.map(|disk| (disk, top)));
         }
         let is_mirrored = |(disk_copy, (disk, _)): (&DiskCopy, &(&AttachedDisk, Layer))| {
-            disk.mirror
-                .as_ref()
-                .is_some_and(|it| layer::split_path(&it.file).0 == disk_copy.to.first)
+            disk.mirror.as_ref().is_some_and(|it| it.file.split_layer().0 == disk_copy.to.first)
         };
         if disk_copies.iter().zip(&disks).all(is_mirrored) {
             let progress = mirror_progress(guest.domain, &disks, job)?;
@@ -120,26 +116,31 @@ impl CallContext {
         fence: Fence,
     ) -> Result<(), DriverError> {
         let DiskCopy { from, to, .. } = disk_copy;
-        let is_shallow = from.is_layered() && from.stack()?.below(top).is_some();
+        let stack = from.layered().map(|from| from.stack()).transpose()?;
+        let is_shallow = stack.as_ref().is_some_and(|stack| stack.below(top).is_some());
         match disk_copy.copies_files() {
             true => self.create_top_layer(disk_copy, top)?,
-            false => self.prepare_mirror_target(disk_copy, fence)?,
+            false => self.copies.prepare_mirror_target(disk_copy, fence)?,
         }
-        let device = DiskDevice::new(disk.target.clone(), self.source(self.written(to)?)?);
+        let device =
+            DiskDevice::new(disk.target.clone(), self.stores.source(self.stores.written(to)?)?);
         // From Ceph QEMU copies the whole disk, and then uses the file without its backing file.
-        let device = device.without_backing(!from.is_layered());
+        let device = device.without_backing(stack.is_none());
         block_job::start_copy(domain, &disk.target, &device.to_xml()?, is_shallow)
     }
 
     fn create_top_layer(&self, disk_copy: &DiskCopy, top: Layer) -> Result<(), DriverError> {
-        let (from, to) = (disk_copy.from.file(top), disk_copy.to.file(top));
-        let below = disk_copy.from.stack()?.below(top);
-        let opened = std::fs::File::open(&from).map_err(io("the VM's disk"))?;
+        let original = disk_copy.from.require_layered()?;
+        let copy = disk_copy.to.require_layered()?;
+        let to = copy.file(top);
+
+        let below = original.stack()?.below(top);
+        let opened = std::fs::File::open(original.file(top)).map_err(io("the VM's disk"))?;
         let size_bytes = qcow2::size_bytes(&opened).map_err(io("the VM's disk"))?;
-        let backing = below.map(|below| disk_copy.to.name(below));
+        let backing = below.map(|below| copy.name(below));
         let backing = backing.as_ref().map(|name| (name.as_ref(), FileKind::Qcow2));
         qemu_img::create(&to, backing, Some(size_bytes), None)?;
-        self.chown_if_pooled(&to)?;
+        self.stores.chown_if_pooled(&disk_copy.to.path(top))?;
         sync(to.parent().unwrap_or(&to))
     }
 
@@ -154,13 +155,14 @@ impl CallContext {
         let Some(vm) = task.vm else { return Ok(MoveStep::Done) };
         for DiskCopy { from, to, top_layer, .. } in disk_copies {
             let top = top_layer.unwrap_or_default();
-            let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
-            let pivot = DiskPivot { from: from.file(top), to: self.written(to)?, resumes };
+            let resumes =
+                !observe::is_paused(domain).map_err(|error| self.libvirt.failed(&error))?;
+            let pivot = DiskPivot { from: from.path(top), to: self.stores.written(to)?, resumes };
             record.held = Some(HoldReason::CopyPivot(pivot));
             self.records.write(vm, record)?;
             self.background.add(vm);
             self.resume_held_guest(vm, record)?;
-            if !self.store(to)?.is_current(to, record.fence)? {
+            if !self.stores.store(to)?.is_current(to, record.fence)? {
                 let message = "QEMU did not switch to the copy of the disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
@@ -176,7 +178,7 @@ impl CallContext {
         domain: &Domain,
         pivot: &DiskPivot,
     ) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt.failed(&error);
         let is_running = !observe::is_paused(domain).map_err(failed)?;
         if is_running {
             domain.suspend().map_err(failed)?;
@@ -187,22 +189,20 @@ impl CallContext {
         if let Some(disk) = live::disks(domain)?.into_iter().find(is_mirrored)
             && let Err(error) = block_job::pivot_or_cancel(domain, &disk.target, true)
         {
-            tracing::info!(file = %pivot.to.display(), %error, "the pivot failed; restarting the disk copy");
+            tracing::info!(file = %pivot.to, %error, "the pivot failed; restarting the disk copy");
             block_job::pivot_or_cancel(domain, &disk.target, false)?;
         }
         // QEMU's open files show which copy it writes. libvirt may not know yet.
-        let is_open = |file: &Path| match rbd::is_rbd(file) {
-            true => Ok(BlockGraph::read(domain)?.file(file).is_some()),
-            false => {
-                Ok::<_, DriverError>(record.process.is_some_and(|process| process.has_open(file)))
-            }
+        let is_open = |layer: &DiskPath| match layer.as_path() {
+            Some(path) => Ok(record.process.is_some_and(|process| process.has_open(path))),
+            None => BlockGraph::read(domain).map(|graph| graph.file(layer).is_some()),
         };
         let started = Instant::now();
         while is_open(&pivot.from)? && is_open(&pivot.to)? && started.elapsed() < CLOSE_TIMEOUT {
             std::thread::sleep(CLOSE_TIMEOUT / 200);
         }
-        let copy = Disk::from_first_file(layer::split_path(&pivot.to).0);
-        let store = self.store(&copy)?;
+        let copy = Disk::from_first_file(pivot.to.split_layer().0);
+        let store = self.stores.store(&copy)?;
         match (is_open(&pivot.from)?, is_open(&pivot.to)?) {
             (true, false) => {}
             (false, true) if store.is_current(&copy, record.fence)? => {}

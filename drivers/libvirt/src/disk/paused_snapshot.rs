@@ -4,16 +4,15 @@
 //! the missing snapshots first, so all disks show the same moment.
 
 use domain::{disk::Layer, id::VmId};
-use drivers::{DriverError, ErrorKind};
+use drivers::DriverError;
 use serde::{Deserialize, Serialize};
 use virt::domain::Domain;
 
 use crate::{
-    disk::layer::Disk,
-    host::CallContext,
+    context::LiveDisks,
     libvirt::observe,
     record::{HoldReason, Record},
-    store::{DiskStore, rbd::Rbd},
+    store::disk::Disk,
 };
 
 /// A snapshot in progress.
@@ -28,7 +27,7 @@ pub(crate) struct PausedSnapshot {
     is_frozen: bool,
 }
 
-impl CallContext {
+impl LiveDisks<'_> {
     /// Takes the snapshot of these disks. The layer's file must exist for those that are files.
     pub(super) fn snapshot_paused(
         &self,
@@ -39,9 +38,9 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         // The snapshot of one image is atomic.
         if let [disk] = disks {
-            return self.store(disk)?.cut(disk, layer, &[], record.fence);
+            return self.stores.store(disk)?.cut(disk, layer, &[], record.fence);
         }
-        let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
+        let resumes = !observe::is_paused(domain).map_err(|error| self.libvirt.failed(&error))?;
         let is_frozen = record.held == Some(HoldReason::Frozen);
         let snapshot = PausedSnapshot { layer, disks: disks.to_vec(), resumes, is_frozen };
         record.held = Some(HoldReason::Snapshot(snapshot.clone()));
@@ -58,24 +57,17 @@ impl CallContext {
         domain: &Domain,
         snapshot: &PausedSnapshot,
     ) -> Result<(), DriverError> {
-        let (failed, PausedSnapshot { layer, disks, .. }) = (|error| self.failed(&error), snapshot);
+        let (failed, PausedSnapshot { layer, disks, .. }) =
+            (|error| self.libvirt.failed(&error), snapshot);
         if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
         }
-        let images = disks.iter().filter(|disk| !disk.is_layered());
-        let images = images.map(|disk| Ok((self.rbd(&disk.first)?, disk)));
-        let images = images.collect::<Result<Vec<_>, DriverError>>()?;
-        let lacks_snapshot =
-            |(store, disk): &(Rbd, &Disk)| store.top(disk).is_ok_and(|top| top < *layer);
-        let taken = match Rbd::cut_all(&images, *layer) {
-            Ok(()) => Ok(self.switch_to_layer(domain, disks, *layer)?),
-            Err(error)
-                if error.kind != ErrorKind::Ambiguous && images.iter().all(lacks_snapshot) =>
-            {
-                Err(error)
-            }
-            Err(error) => return Err(error),
-        };
+
+        let taken = self.stores.cut_unlayered(disks, *layer)?;
+        if taken.is_ok() {
+            self.switch_to_layer(domain, disks, *layer)?;
+        }
+
         if snapshot.resumes {
             domain.resume().map_err(failed)?;
         }

@@ -3,7 +3,7 @@
 //! Each step completes one file before giving it its final name, and the next step starts from the files that exist. So
 //! a call after a crash resumes where the last one stopped.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use domain::{
     disk::{AttachedVolume, DiskFiles, Layer},
@@ -13,16 +13,16 @@ use domain::{
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use crate::{
+    context::{Disks, Stores},
     disk::{
         self,
         device::{DiskDevice, Source},
-        layer::Disk,
+        layer::LayeredDisk,
         volume,
     },
-    host::CallContext,
     libvirt::error::io,
     record::{MergeWork, Record},
-    store::{ImageFile, Origin, has_files},
+    store::{ImageFile, Origin, disk::Disk, path::DiskPath},
 };
 
 /// Longest backing chain. Every layer adds a lookup to reads. It has room for all snapshots and the layers of clones.
@@ -36,10 +36,10 @@ pub(crate) struct DesiredDisk {
     pub(crate) key: Option<DiskKeyId>,
 }
 
-impl CallContext {
+impl Stores<'_> {
     /// The directory of the VM's own disks.
-    pub(crate) fn disk_directory(&self, launch: &LaunchSpec) -> Result<PathBuf, DriverError> {
-        let on_host = || self.own_directory(launch.vm, launch.disks.copy);
+    pub(crate) fn disk_directory(&self, launch: &LaunchSpec) -> Result<DiskPath, DriverError> {
+        let on_host = || self.files.own_directory(launch.vm, launch.disks.copy).into();
         Ok(self.pools.directory(launch)?.unwrap_or_else(on_host))
     }
 
@@ -83,39 +83,6 @@ impl CallContext {
         Ok(desired_disks)
     }
 
-    /// Creates missing disks. Returns the top layers of the VM's own disks, and its volumes. If `offline`, also
-    /// reconciles layers and sizes with `launch`.
-    pub(crate) fn ensure_disks(
-        &self,
-        launch: &LaunchSpec,
-        base: Option<ImageFile>,
-        offline: bool,
-    ) -> Result<(Vec<Source>, Vec<DiskDevice>), DriverError> {
-        if offline {
-            self.stop_merging(launch.vm)?;
-            self.stop_copying(launch)?;
-            self.clone_disks(launch)?;
-        }
-        self.create_own_disks(launch, base, offline)?;
-        let own = self.own_disks(launch)?;
-        own.iter().try_for_each(|disk| self.chown_if_pooled(&disk.first))?;
-        for attachment in &launch.disks.volumes {
-            self.ensure_volume(launch, attachment)?;
-        }
-        if offline {
-            self.reconcile_offline(launch)?;
-        }
-        self.check_encrypted(launch)?;
-        let device = |(attachment, target)| self.volume_device(launch, attachment, target);
-        let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
-        let source = |disk| {
-            let top = self.written(disk)?;
-            self.chown_if_pooled(&top)?;
-            self.source(top)
-        };
-        Ok((own.iter().map(source).collect::<Result<_, _>>()?, volumes.collect::<Result<_, _>>()?))
-    }
-
     pub(crate) fn volume_device(
         &self,
         launch: &LaunchSpec,
@@ -128,6 +95,49 @@ impl CallContext {
             .read_only(attachment.read_only))
     }
 
+    /// A host whose lease has expired must not cut off the guest that has replaced its own. If the guard still allows
+    /// guests after the clients were listed, none of them is such a guest.
+    pub(crate) fn exclude(&self, launch: &LaunchSpec, disk: &Disk) -> Result<(), DriverError> {
+        let store = self.store(disk)?;
+        let may_exclude = || self.guard.check_guard_allows(launch.vm, launch.lease_fence);
+        if store.exists(disk)? { store.exclude(disk, &may_exclude) } else { Ok(()) }
+    }
+}
+
+impl Disks<'_> {
+    /// Creates missing disks. Returns the top layers of the VM's own disks, and its volumes. If `offline`, also
+    /// reconciles layers and sizes with `launch`.
+    pub(crate) fn ensure_disks(
+        &self,
+        launch: &LaunchSpec,
+        base: Option<ImageFile>,
+        offline: bool,
+    ) -> Result<(Vec<Source>, Vec<DiskDevice>), DriverError> {
+        if offline {
+            self.merges.stop_merging(launch.vm)?;
+            self.copies.stop_copying(launch)?;
+            self.clone_disks(launch)?;
+        }
+        self.create_own_disks(launch, base, offline)?;
+        let own = self.stores.own_disks(launch)?;
+        own.iter().try_for_each(|disk| self.stores.chown_if_pooled(&disk.first))?;
+        for attachment in &launch.disks.volumes {
+            self.ensure_volume(launch, attachment)?;
+        }
+        if offline {
+            self.reconcile_offline(launch)?;
+        }
+        self.stores.check_encrypted(launch)?;
+        let device = |(attachment, target)| self.stores.volume_device(launch, attachment, target);
+        let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
+        let source = |disk| {
+            let top = self.stores.written(disk)?;
+            self.stores.chown_if_pooled(&top)?;
+            self.stores.source(top)
+        };
+        Ok((own.iter().map(source).collect::<Result<_, _>>()?, volumes.collect::<Result<_, _>>()?))
+    }
+
     /// Creates those of the VM's own disks that are missing. In a pool that happens once in the VM's life: disks that
     /// were created and are now missing are an error.
     fn create_own_disks(
@@ -136,8 +146,10 @@ impl CallContext {
         base: Option<ImageFile>,
         offline: bool,
     ) -> Result<(), DriverError> {
-        let (directory, is_pooled) = (self.disk_directory(launch)?, launch.spec.pool.is_some());
-        let (store, disks) = (self.store_at(&directory)?, disk::own_disks(launch, &directory));
+        let (directory, is_pooled) =
+            (self.stores.disk_directory(launch)?, launch.spec.pool.is_some());
+        let (store, disks) =
+            (self.stores.store_at(&directory)?, disk::own_disks(launch, &directory));
         if is_pooled && launch.disks_created {
             return disks.iter().try_for_each(|disk| store.written(disk).map(drop));
         }
@@ -148,11 +160,9 @@ impl CallContext {
             let imports = launch.disks.imported.iter().zip(disks).zip(sizes);
             let imports: Vec<_> =
                 imports.map(|((original, disk), mib)| (original.as_str(), disk, mib)).collect();
-            return self.rbd(&directory)?.import_disks(&imports);
+            return store.import_disks(&imports);
         }
-        if has_files(&directory) {
-            std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
-        }
+        directory.create_directory()?;
         let bytes = |mib: u32| u64::from(mib) << 20;
         let root_mib = launch.spec.root_disk_mib;
         let root = match base {
@@ -184,10 +194,11 @@ impl CallContext {
     /// Reconciles the disks of a stopped guest with `launch`: takes snapshots, rolls back and resizes.
     pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let (snapshots, rollback) = (&launch.disks.kept_layers, launch.disks.rollback);
-        self.sync_firmware(launch, true)?;
-        for (position, DesiredDisk { disk, size_mib, .. }) in (0..).zip(self.desired_disks(launch)?)
+        self.firmware.sync_firmware(launch, true)?;
+        for (position, DesiredDisk { disk, size_mib, .. }) in
+            (0..).zip(self.stores.desired_disks(launch)?)
         {
-            let (store, kept) = (self.store(&disk)?, disk.kept_layers(snapshots));
+            let (store, kept) = (self.stores.store(&disk)?, disk.kept_layers(snapshots));
             let cuts =
                 snapshots.iter().filter(|it| disk.is_in_snapshot(**it)).map(|it| (*it, None));
             let branch =
@@ -226,22 +237,15 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         // After a shutdown on this host, only a backup can have its own disks open. A volume may have had another VM.
         let has_shut_down = record.starts > 0 && record.ended == Some(EndReason::Shutdown);
-        let nvram = self.nvram(launch, &self.directory(launch.vm))?.map(Disk::from_first_file);
-        let disks = self.desired_disks(launch)?.into_iter().map(|desired| desired.disk);
-        disks.chain(nvram).try_for_each(|disk| {
-            match has_shut_down && !volume::is_volume(&disk.first) {
-                true => Ok(()),
-                false => self.exclude(launch, &disk),
-            }
+        let nvram = self
+            .firmware
+            .nvram(launch, &self.files.directory(launch.vm))?
+            .map(Disk::from_first_file);
+        let disks = self.stores.desired_disks(launch)?.into_iter().map(|desired| desired.disk);
+        disks.chain(nvram).try_for_each(|disk| match has_shut_down && !disk.first.is_volume() {
+            true => Ok(()),
+            false => self.stores.exclude(launch, &disk),
         })
-    }
-
-    /// A host whose lease has expired must not cut off the guest that has replaced its own. If the guard still allows
-    /// guests after the clients were listed, none of them is such a guest.
-    pub(crate) fn exclude(&self, launch: &LaunchSpec, disk: &Disk) -> Result<(), DriverError> {
-        let store = self.store(disk)?;
-        let may_exclude = || self.check_guard_allows(launch.vm, launch.lease_fence);
-        if store.exists(disk)? { store.exclude(disk, &may_exclude) } else { Ok(()) }
     }
 
     /// Stores in `record` which disks have layers that may be merged, now or later, and schedules the background merge.
@@ -251,13 +255,13 @@ impl CallContext {
         launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        let mut disks = self.own_disks(launch)?;
+        let mut disks = self.stores.own_disks(launch)?;
         for attachment in launch.disks.volumes.iter().filter(|it| !it.read_only) {
-            disks.push(self.volume(launch, attachment)?);
+            disks.push(self.stores.volume(launch, attachment)?);
         }
         let mut has_layers = false;
         for disk in &disks {
-            let store = self.store(disk)?;
+            let store = self.stores.store(disk)?;
             has_layers |= store.exists(disk)? && store.top(disk)? > Layer::FIRST;
         }
         let can_merge =
@@ -265,7 +269,7 @@ impl CallContext {
         let kept = launch.disks.kept_layers.clone();
         // Each entry that begins a layer gives the instance a new fence.
         let horizon = Layer::for_revision(launch.fence).next();
-        let horizon = (!disks.iter().all(Disk::is_layered)).then_some(horizon);
+        let horizon = disks.iter().any(|disk| disk.layered().is_none()).then_some(horizon);
         record.stacks = can_merge.then_some(MergeWork { kept, disks, horizon });
         if can_merge {
             self.background.add(launch.vm);
@@ -287,7 +291,7 @@ fn rebuild_image(launch: &LaunchSpec) -> Result<Option<ImageFile<'_>>, DriverErr
 }
 
 /// Fails if the chain under `top` already has `LAYERS_MAX` layers.
-pub(crate) fn check_layer_limit(disk: &Disk, top: Layer) -> Result<(), DriverError> {
+pub(crate) fn check_layer_limit(disk: &LayeredDisk, top: Layer) -> Result<(), DriverError> {
     if disk.stack()?.chain(top).count() < LAYERS_MAX {
         return Ok(());
     }

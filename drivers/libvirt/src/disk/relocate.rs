@@ -30,18 +30,15 @@ use virt::domain::Domain;
 
 use crate::{
     calls::CallKind,
+    context::{Copies, Firmware},
     disk::{
         self,
         copy::{CopyJob, CopyKey, DiskCopy, GuestState},
-        layer,
         mirror::ActiveGuest,
-        reconcile::sync,
         volume,
     },
     host::{CallContext, LibvirtHost, lock},
-    libvirt::error::io,
     record::Record,
-    store::has_files,
 };
 
 /// How long a call waits for file copies before it returns their progress. Most files are small.
@@ -117,7 +114,8 @@ impl LibvirtHost {
         let (host, fence, shared) = (self.clone(), task.fence, job.clone());
         tokio::spawn(async move {
             let worker = shared.clone();
-            let copy = move |ctx: &CallContext| ctx.copy_disks(&disk_copies, fence, &worker);
+            let copy =
+                move |ctx: &CallContext| ctx.copies().copy_disks(&disk_copies, fence, &worker);
             shared.end(host.call(CallKind::Transfer, None, copy).await);
         });
         job
@@ -135,9 +133,9 @@ impl CallContext {
         launch: Option<&LaunchSpec>,
     ) -> Result<MoveStep, DriverError> {
         let mut moving_vm = launch.map(|launch| self.moving_vm(launch)).transpose()?;
-        let disk_copies = self.pending_copies(task, launch)?;
+        let disk_copies = self.copies().pending_copies(task, launch)?;
         let guest_state = moving_vm.as_ref().map(MovingVm::guest_state).unwrap_or_default();
-        let job = self.current_copy_job(key(task), guest_state);
+        let job = self.copies().current_copy_job(key(task), guest_state);
         let next = match (job, &mut moving_vm) {
             _ if disk_copies.is_empty() => Ok(MoveStep::Done),
             (Ok(Some(job)), _) if job.result().is_none() => {
@@ -151,7 +149,7 @@ impl CallContext {
             }
             (Ok(job), Some(MovingVm { record, guest: Some(domain), .. })) => {
                 let guest = ActiveGuest { record, domain, guest_state };
-                self.move_live(task, guest, disk_copies, job.as_deref())
+                self.live_disks().move_live(task, guest, disk_copies, job.as_deref())
             }
             (Ok(None), _) => Ok(MoveStep::Copy(guest_state, disk_copies)),
             (Ok(Some(job)), moving_vm) => {
@@ -163,66 +161,6 @@ impl CallContext {
             lock(&self.copy_jobs).remove(&key(task));
         }
         next
-    }
-
-    /// Returns the running or finished copy. If the guest was started or stopped since, a running copy is cancelled and
-    /// a finished one is discarded.
-    fn current_copy_job(
-        &self,
-        key: CopyKey,
-        guest_state: GuestState,
-    ) -> Result<Option<Arc<CopyJob>>, DriverError> {
-        let Some(job) = lock(&self.copy_jobs).get(&key).cloned() else { return Ok(None) };
-        match job.result() {
-            Some(_) if job.guest_state != guest_state => {
-                lock(&self.copy_jobs).remove(&key);
-                Ok(None)
-            }
-            Some(Err(error)) => Err(error),
-            Some(Ok(())) => Ok(Some(job)),
-            None => {
-                if job.guest_state != guest_state {
-                    job.cancel();
-                }
-                Ok(Some(job))
-            }
-        }
-    }
-
-    /// The disks that have not moved yet.
-    fn pending_copies(
-        &self,
-        task: &CopyTask,
-        launch: Option<&LaunchSpec>,
-    ) -> Result<Vec<DiskCopy>, DriverError> {
-        let (from, to) = (self.files_directory(&task.from)?, self.files_directory(&task.to)?);
-        let disks = match (task.from.owner, launch) {
-            (DiskOwner::Vm(_), Some(launch)) => disk::own_disks(launch, &from),
-            (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => {
-                vec![volume::disk_in(&from)]
-            }
-        };
-        let image = launch.and_then(|it| it.image_file(&[FileKind::Qcow2, FileKind::Raw]).ok()?);
-        let image = image.map(|(file, kind)| (file.to_owned(), kind));
-        let mut disk_copies = Vec::new();
-        for from in disks {
-            let to = from.in_directory(&to);
-            if self.store(&to)?.is_current(&to, task.fence)? {
-                continue;
-            }
-            if self.store(&from)?.exists(&from)? {
-                disk_copies.push(DiskCopy {
-                    from,
-                    to,
-                    top_layer: None,
-                    image: image.clone(),
-                    key: task.key,
-                });
-            } else if task.created {
-                return Err(layer::missing_disk_error(&from.first));
-            }
-        }
-        Ok(disk_copies)
     }
 
     /// Claims the VM whose disks move, and stops merging its layers for the duration of the move.
@@ -251,10 +189,10 @@ impl CallContext {
         if record.stacks.take().is_some() {
             self.records.write(launch.vm, &record)?;
         }
-        self.stop_merging(launch.vm)?;
-        let guest = if is_running { Some(self.require_domain(launch.vm)?) } else { None };
+        self.merges().stop_merging(launch.vm)?;
+        let guest = if is_running { Some(self.libvirt().require_domain(launch.vm)?) } else { None };
         if let Some(domain) = &guest {
-            self.repair_layers(launch.vm, &mut record, domain)?;
+            self.live_disks().repair_layers(launch.vm, &mut record, domain)?;
         }
         Ok(MovingVm { launch, record, guest })
     }
@@ -271,34 +209,76 @@ impl CallContext {
             return Ok(MoveStep::Wait(job.progress()));
         }
         if let (Some(moving_vm), DiskOwner::Vm(_)) = (moving_vm, task.to.owner) {
-            self.copy_nvram(moving_vm.launch, task)?;
-            self.move_firmware_disk(moving_vm.launch, task)?;
+            self.firmware().copy_nvram(moving_vm.launch, task)?;
+            self.firmware().move_firmware_disk(moving_vm.launch, task)?;
         }
-        disk_copies
-            .iter()
-            .try_for_each(|DiskCopy { to, .. }| self.store(to)?.make_current(to, task.fence))?;
+        disk_copies.iter().try_for_each(|DiskCopy { to, .. }| {
+            self.stores().store(to)?.make_current(to, task.fence)
+        })?;
         Ok(MoveStep::Done)
     }
+}
 
-    /// Copies the UEFI variable store, which is kept with the disks if they are in a pool.
-    fn copy_nvram(&self, launch: &LaunchSpec, task: &CopyTask) -> Result<(), DriverError> {
-        let directory = self.directory(launch.vm);
-        let Some(nvram) = self.nvram(launch, &directory)? else { return Ok(()) };
-        let to = match &task.to.pool {
-            Some(_) => self.files_directory(&task.to)?,
-            None => directory,
+impl Copies<'_> {
+    /// Returns the running or finished copy. If the guest was started or stopped since, a running copy is cancelled and
+    /// a finished one is discarded.
+    fn current_copy_job(
+        &self,
+        key: CopyKey,
+        guest_state: GuestState,
+    ) -> Result<Option<Arc<CopyJob>>, DriverError> {
+        let Some(job) = lock(self.copy_jobs).get(&key).cloned() else { return Ok(None) };
+        match job.result() {
+            Some(_) if job.guest_state != guest_state => {
+                lock(self.copy_jobs).remove(&key);
+                Ok(None)
+            }
+            Some(Err(error)) => Err(error),
+            Some(Ok(())) => Ok(Some(job)),
+            None => {
+                if job.guest_state != guest_state {
+                    job.cancel();
+                }
+                Ok(Some(job))
+            }
+        }
+    }
+
+    /// The disks that have not moved yet.
+    fn pending_copies(
+        &self,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
+    ) -> Result<Vec<DiskCopy>, DriverError> {
+        let (from, to) =
+            (self.stores.files_directory(&task.from)?, self.stores.files_directory(&task.to)?);
+        let disks = match (task.from.owner, launch) {
+            (DiskOwner::Vm(_), Some(launch)) => disk::own_disks(launch, &from),
+            (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => {
+                vec![volume::disk_in(&from)]
+            }
         };
-        let to = layer::join(&to, layer::entry_name(&nvram));
-        if to == nvram {
-            return Ok(());
+        let image = launch.and_then(|it| it.image_file(&[FileKind::Qcow2, FileKind::Raw]).ok()?);
+        let image = image.map(|(file, kind)| (file.to_owned(), kind));
+        let mut disk_copies = Vec::new();
+        for from in disks {
+            let to = from.in_directory(&to);
+            if self.stores.store(&to)?.is_current(&to, task.fence)? {
+                continue;
+            }
+            if self.stores.store(&from)?.exists(&from)? {
+                disk_copies.push(DiskCopy {
+                    from,
+                    to,
+                    top_layer: None,
+                    image: image.clone(),
+                    key: task.key,
+                });
+            } else if task.created {
+                return Err(from.first.missing_error());
+            }
         }
-        let Some(from) = self.firmware_as_file(launch.vm, nvram)? else { return Ok(()) };
-        if !has_files(&to) {
-            return self.write_blob(&from, &to);
-        }
-        std::fs::copy(&from, &to).map_err(io("the VM's UEFI variables"))?;
-        self.chown_if_pooled(&to)?;
-        sync(&to)
+        Ok(disk_copies)
     }
 
     /// Cancels the copies of a VM's disks and waits for them to end. QEMU cannot open a disk that is being copied.
@@ -311,7 +291,7 @@ impl CallContext {
         };
         // Do not hold the lock while waiting.
         let copies: Vec<Arc<CopyJob>> = {
-            let copies = lock(&self.copy_jobs);
+            let copies = lock(self.copy_jobs);
             copies.iter().filter(|(key, _)| is_of_vm(key.0)).map(|(_, it)| it.clone()).collect()
         };
         let started = Instant::now();
@@ -327,12 +307,30 @@ impl CallContext {
 
     /// Cancels a copy before its files are removed. Fails until the copy has ended.
     pub(crate) fn cancel_copy(&self, key: CopyKey) -> Result<(), DriverError> {
-        let Some(job) = lock(&self.copy_jobs).get(&key).cloned() else { return Ok(()) };
+        let Some(job) = lock(self.copy_jobs).get(&key).cloned() else { return Ok(()) };
         if !job.cancel() {
             let message = "the disk is still being copied";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
-        lock(&self.copy_jobs).remove(&key);
+        lock(self.copy_jobs).remove(&key);
         Ok(())
+    }
+}
+
+impl Firmware<'_> {
+    /// Copies the UEFI variable store, which is kept with the disks if they are in a pool.
+    fn copy_nvram(&self, launch: &LaunchSpec, task: &CopyTask) -> Result<(), DriverError> {
+        let directory = self.files.directory(launch.vm);
+        let Some(nvram) = self.nvram(launch, &directory)? else { return Ok(()) };
+        let to = match &task.to.pool {
+            Some(_) => self.stores.files_directory(&task.to)?,
+            None => directory.into(),
+        };
+        let to = to.join(nvram.name());
+        if to == nvram {
+            return Ok(());
+        }
+        let Some(from) = self.firmware_as_file(launch.vm, &nvram)? else { return Ok(()) };
+        self.stores.write_blob(&from, &to)
     }
 }

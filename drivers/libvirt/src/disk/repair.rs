@@ -15,25 +15,25 @@
 //! No file changes. The snapshot keeps its moment, and a guest that is started after a crash at any step has all its
 //! data.
 
-use std::path::{Path, PathBuf};
-
 use domain::id::VmId;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 use virt::domain::Domain;
 
 use crate::{
+    context::LiveDisks,
     disk::{
-        layer::{self, Disk},
+        encryption,
+        layer::{self},
         snapshot::top_and_target,
     },
-    host::CallContext,
     libvirt::{
         block_graph::{BlockGraph, OpenFile},
         live::{self, AttachedDisk},
         observe,
     },
     record::{HoldReason, Record},
+    store::{disk::Disk, path::DiskPath},
 };
 
 /// A repair in progress.
@@ -41,12 +41,12 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub(crate) struct Repair {
     /// The untracked layers that the guest wrote.
-    files: Vec<PathBuf>,
+    files: Vec<DiskPath>,
     /// False if the guest was paused before.
     pub(crate) resumes: bool,
 }
 
-impl CallContext {
+impl LiveDisks<'_> {
     /// Makes libvirt and QEMU agree on the layers of an active guest. Call it before relying on libvirt's list of
     /// layers.
     pub(crate) fn repair_layers(
@@ -68,7 +68,8 @@ impl CallContext {
         // Do not overwrite `held`: it records that the guest is still frozen and must be thawed.
         if record.held.is_none() {
             tracing::warn!(%vm, ?files, "libvirt has lost track of a snapshot; repeating it");
-            let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
+            let resumes =
+                !observe::is_paused(domain).map_err(|error| self.libvirt.failed(&error))?;
             record.held = Some(HoldReason::Repair(Repair { files, resumes }));
             self.records.write(vm, record)?;
             self.background.add(vm);
@@ -88,7 +89,7 @@ impl CallContext {
         domain: &Domain,
         repair: &Repair,
     ) -> Result<(), DriverError> {
-        let failed = |error| self.failed(&error);
+        let failed = |error| self.libvirt.failed(&error);
         if !observe::is_paused(domain).map_err(failed)? {
             domain.suspend().map_err(failed)?;
         }
@@ -107,7 +108,7 @@ impl CallContext {
         Ok(())
     }
 
-    fn repeat_snapshot(&self, domain: &Domain, files: &[PathBuf]) -> Result<(), DriverError> {
+    fn repeat_snapshot(&self, domain: &Domain, files: &[DiskPath]) -> Result<(), DriverError> {
         let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
         let mut layers = Vec::new();
         for file in files {
@@ -127,8 +128,9 @@ impl CallContext {
 
 /// Whether any disk has a file for a higher layer than the one that libvirt lists.
 fn has_higher_layers(attached: &[AttachedDisk]) -> Result<bool, DriverError> {
-    for disk in attached.iter().filter(|disk| disk.file.extension() == Some("qcow2".as_ref())) {
-        let (first, top) = layer::split_path(&disk.file);
+    let paths = attached.iter().filter_map(|disk| disk.file.as_path());
+    for path in paths.filter(|path| encryption::is_layer(path)) {
+        let (first, top) = layer::split_path(path);
         if Disk::from_first_file(first).stack()?.top() > Some(top) {
             return Ok(true);
         }
@@ -137,7 +139,7 @@ fn has_higher_layers(attached: &[AttachedDisk]) -> Result<bool, DriverError> {
 }
 
 /// Closes the untracked layers that the guest does not write, and returns the others.
-fn close_unused_layers(domain: &Domain) -> Result<Vec<PathBuf>, DriverError> {
+fn close_unused_layers(domain: &Domain) -> Result<Vec<DiskPath>, DriverError> {
     let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
     let untracked =
         graph.files.iter().filter(|file| disk_of_untracked(&attached, &file.path).is_some());
@@ -147,8 +149,11 @@ fn close_unused_layers(domain: &Domain) -> Result<Vec<PathBuf>, DriverError> {
 }
 
 /// Finds the disk of which `file` is a higher layer than the one that libvirt lists.
-fn disk_of_untracked<'a>(attached: &'a [AttachedDisk], file: &Path) -> Option<&'a AttachedDisk> {
-    let (first, layer) = layer::split_path(file);
+fn disk_of_untracked<'a>(
+    attached: &'a [AttachedDisk],
+    file: &DiskPath,
+) -> Option<&'a AttachedDisk> {
+    let (first, layer) = file.split_layer();
     let (top, target) = top_and_target(attached, &Disk::from_first_file(first))?;
     attached.iter().find(|disk| disk.target == target && layer > top)
 }

@@ -8,6 +8,7 @@ use domain::{Fence, id::VmId};
 use drivers::{DriverError, LaunchSpec, Undelete, owner::orphan_id};
 
 use crate::{
+    context::HostFiles,
     disk::{
         self,
         storage::rename_durably,
@@ -26,7 +27,7 @@ impl Undelete for LibvirtHost {
     }
 }
 
-impl CallContext {
+impl HostFiles<'_> {
     fn retained_directory(&self, vm: VmId) -> PathBuf {
         self.state_directory().join("retained").join(vm.to_string())
     }
@@ -38,25 +39,27 @@ impl CallContext {
     fn has_directory(&self, vm: VmId) -> Result<bool, DriverError> {
         self.directory(vm).try_exists().map_err(io("the VM's directory"))
     }
+}
 
+impl CallContext {
     fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.claim_to_release(vm, fence)?;
         // A domain that was not adopted yet keeps its own files.
-        if !record.foreign && self.has_directory(vm)? {
-            self.end_guest(vm, self.find_domain(vm)?.as_ref(), &mut record)?;
-            if let Err(error) = self.save_tpm(vm) {
+        if !record.foreign && self.files().has_directory(vm)? {
+            self.end_guest(vm, self.libvirt().find_domain(vm)?.as_ref(), &mut record)?;
+            if let Err(error) = self.firmware().save_tpm(vm) {
                 tracing::warn!(%vm, %error, "cannot save the state of a deleted VM's TPM");
             }
-            let retained = self.retained_directory(vm);
-            if self.is_retained(vm)? {
+            let retained = self.files().retained_directory(vm);
+            if self.files().is_retained(vm)? {
                 // The VM was brought back on another host, and has migrated here since.
-                let orphan = self.orphans_directory().join(orphan_id(vm, fence));
+                let orphan = self.files().orphans_directory().join(orphan_id(vm, fence));
                 rename_durably(&retained, &orphan).map_err(io(RETAINED_FILES))?;
             }
             if !record.sending {
-                self.remove_original_paths(vm)?;
+                self.files().remove_original_paths(vm)?;
             }
-            rename_durably(&self.directory(vm), &retained).map_err(io(RETAINED_FILES))?;
+            rename_durably(&self.files().directory(vm), &retained).map_err(io(RETAINED_FILES))?;
         }
         self.release(vm, fence)
     }
@@ -64,33 +67,33 @@ impl CallContext {
     /// Moves retained files back into the instance's directory, unless the instance has newer ones.
     pub(crate) fn bring_back_retained(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let vm = launch.vm;
-        if !self.is_retained(vm)? || self.has_directory(vm)? {
+        if !self.files().is_retained(vm)? || self.files().has_directory(vm)? {
             return Ok(());
         }
         let mut record = self.records.claim_to_create(vm, launch.fence)?;
         // Write this first: after a crash, the disks must not count as unwritten.
-        (record.blank, record.foreign) = (false, false);
-        self.record_network(launch, &mut record)?;
+        record.take_over_disks();
+        self.nics().record_network(launch, &mut record)?;
         self.records.write(vm, &record)?;
-        rename_durably(&self.retained_directory(vm), &self.directory(vm))
+        rename_durably(&self.files().retained_directory(vm), &self.files().directory(vm))
             .map_err(io(RETAINED_FILES))
     }
 
     /// Removes a retained copy of a VM's own disks, and all other retained files once no copy is left. An unused copy
     /// from an earlier move thus does not take the current one with it.
     pub(crate) fn remove_retained(&self, vm: VmId, copy: u64) -> Result<(), DriverError> {
-        let retained = self.retained_directory(vm);
-        if !self.is_retained(vm)? || !remove_retained_copy(&retained, copy)? {
+        let retained = self.files().retained_directory(vm);
+        if !self.files().is_retained(vm)? || !remove_retained_copy(&retained, copy)? {
             return Ok(());
         }
-        if !self.has_directory(vm)? {
-            self.remove_tpm_state(vm)?;
+        if !self.files().has_directory(vm)? {
+            self.firmware().remove_tpm_state(vm)?;
         }
         if let Some(mut record) = self.records.read(vm)?.filter(|record| record.released)
             && record.network.take().is_some()
         {
             self.records.write(vm, &record)?;
-            self.remove_idle_networks();
+            self.nics().remove_idle_networks();
         }
         // Last, so that a retry finishes the other steps.
         std::fs::remove_dir_all(retained).map_err(io(RETAINED_FILES))

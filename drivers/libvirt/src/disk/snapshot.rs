@@ -4,8 +4,6 @@
 //! switched to are still unwritten. So the next attempt can recreate them, and a guest that starts from them sees the
 //! layers below.
 
-use std::path::PathBuf;
-
 use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
@@ -13,31 +11,32 @@ use virt::{domain::Domain, sys};
 
 use crate::{
     adopt::original_path,
+    context::LiveDisks,
     disk::{
         device::{Format, Source},
         freeze::ThawResult,
         in_use::in_use_error,
-        layer::{self, Disk},
+        layer::LayeredDisk,
         qcow2,
         reconcile::check_layer_limit,
     },
-    host::CallContext,
     libvirt::{
         block_job,
         error::io,
         live::{self, AttachedDisk},
     },
     record::{HoldReason, Record},
+    store::{disk::Disk, path::DiskPath},
 };
 
 #[derive(Serialize)]
 #[serde(rename = "domainsnapshot")]
 struct Snapshot {
-    disks: Disks,
+    disks: SnapshotDisks,
 }
 
 #[derive(Serialize)]
-struct Disks {
+struct SnapshotDisks {
     disk: Vec<SnapshotDisk>,
 }
 
@@ -61,14 +60,14 @@ type Take<'a> = &'a dyn Fn(&mut Record) -> Result<(), DriverError>;
 
 /// A disk that gets a layer.
 struct NewLayer {
-    disk: Disk,
+    disk: LayeredDisk,
     /// The target name in the definition.
     target: String,
     /// The top layer before the snapshot.
     top: Layer,
 }
 
-impl CallContext {
+impl LiveDisks<'_> {
     /// Takes the snapshots whose layers the guest does not have yet, in order.
     pub(crate) fn take_snapshots(
         &self,
@@ -80,24 +79,25 @@ impl CallContext {
         let newest = launch.disks.kept_layers.last();
         for layer in &launch.disks.kept_layers {
             let attached = live::disks(domain)?;
+            let mut disks = Vec::new();
             let mut pending = Vec::new();
-            for desired in self.desired_disks(launch)? {
+            for desired in self.stores.desired_disks(launch)? {
                 let disk = desired.disk;
                 let (top, target) =
                     self.guest_top(&attached, &disk)?.ok_or_else(|| disk_not_attached(&disk))?;
                 if *layer > top && disk.is_in_snapshot(*layer) {
-                    pending.push(NewLayer { disk, target, top });
+                    pending.extend(disk.layered().map(|disk| NewLayer { disk, target, top }));
+                    disks.push(disk);
                 }
             }
-            if pending.is_empty() {
+            if disks.is_empty() {
                 continue;
             }
             let policy = FreezePolicy {
                 is_running,
                 is_required: launch.disks.must_freeze && Some(layer) == newest,
             };
-            let disks: Vec<Disk> = pending.iter().map(|it| it.disk.clone()).collect();
-            pending.retain(|it| it.disk.is_layered());
+
             self.create_layers(launch, record, domain, *layer, &pending)?;
             let take = |record: &mut Record| match pending.len() == disks.len() {
                 true => self.switch_to_layer(domain, &disks, *layer),
@@ -129,7 +129,12 @@ impl CallContext {
         for NewLayer { disk, target, top } in new_layers {
             block_job::cancel_merge(domain, target)?;
             self.remove_blank_layers(record, disk, *top, |_| true)?;
-            self.layers(&disk.first)?.create_layer(disk, layer, *top, launch.fence)?;
+            self.stores.layers(&disk.to_disk().first)?.create_layer(
+                disk,
+                layer,
+                *top,
+                launch.fence,
+            )?;
         }
         Ok(())
     }
@@ -142,8 +147,8 @@ impl CallContext {
     ) -> Result<Option<(Layer, String)>, DriverError> {
         match top_and_target(attached, disk) {
             // A snapshot on Ceph leaves the guest with the same image.
-            Some((_, target)) if !disk.is_layered() => {
-                Ok(Some((self.store(disk)?.top(disk)?, target)))
+            Some((_, target)) if disk.layered().is_none() => {
+                Ok(Some((self.stores.store(disk)?.top(disk)?, target)))
             }
             found => Ok(found),
         }
@@ -159,7 +164,8 @@ impl CallContext {
         let attached = live::disks(domain)?;
         let behind = |disk: &Disk| {
             let (top, target) = top_and_target(&attached, disk)?;
-            (disk.is_layered() && top < layer).then(|| (target, disk.file(layer)))
+            let file = disk.layered()?.file(layer);
+            (top < layer).then(|| (target, DiskPath::from(file)))
         };
         let files: Vec<_> = disks.iter().filter_map(behind).collect();
         let files: Vec<_> =
@@ -175,11 +181,11 @@ impl CallContext {
     pub(super) fn snapshot_xml(
         &self,
         attached: &[AttachedDisk],
-        files: &[(&str, PathBuf)],
+        files: &[(&str, DiskPath)],
     ) -> Result<String, DriverError> {
         let snapshot_disk = |disk: &AttachedDisk| -> Result<SnapshotDisk, DriverError> {
             let new_file = files.iter().find(|(target, _)| *target == disk.target);
-            let source = new_file.map(|(_, file)| self.source(file.clone())).transpose()?;
+            let source = new_file.map(|(_, file)| self.stores.source(file.clone())).transpose()?;
             Ok(SnapshotDisk {
                 name: disk.target.clone(),
                 kind: if new_file.is_some() { "external" } else { "no" },
@@ -189,7 +195,7 @@ impl CallContext {
             })
         };
         let disk = attached.iter().map(snapshot_disk).collect::<Result<_, _>>()?;
-        quick_xml::se::to_string(&Snapshot { disks: Disks { disk } })
+        quick_xml::se::to_string(&Snapshot { disks: SnapshotDisks { disk } })
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
     }
 
@@ -206,7 +212,7 @@ impl CallContext {
         domain
             .create_snapshot_xml(snapshot_xml, FLAGS)
             .map(drop)
-            .map_err(|error| self.failed(&error))
+            .map_err(|error| self.libvirt.failed(&error))
     }
 
     /// Takes a snapshot, with the guest's file systems frozen if possible.
@@ -219,12 +225,12 @@ impl CallContext {
         policy: FreezePolicy,
     ) -> Result<(), DriverError> {
         // `held` must stay as it is then: an earlier freeze may be waiting for the agent's return.
-        if !policy.is_running || !self.has_agent(domain)? {
+        if !policy.is_running || !self.libvirt.has_agent(domain)? {
             return if policy.is_required { Err(not_frozen_error()) } else { take(record) };
         }
         record.held = Some(HoldReason::Frozen);
         self.records.write(launch.vm, record)?;
-        let frozen = self.freeze(launch.vm, domain);
+        let frozen = self.libvirt.freeze(launch.vm, domain);
         let is_frozen = matches!(frozen, Ok(Some(_)));
         let taken =
             if policy.is_required && !is_frozen { Err(not_frozen_error()) } else { take(record) };
@@ -249,7 +255,7 @@ impl CallContext {
     pub(crate) fn remove_blank_layers(
         &self,
         record: &Record,
-        disk: &Disk,
+        disk: &LayeredDisk,
         top: Layer,
         is_unneeded: impl Fn(Layer) -> bool,
     ) -> Result<(), DriverError> {
@@ -257,7 +263,7 @@ impl CallContext {
             let file = disk.file(layer);
             // libvirtd may have died after QEMU opened it. The next attempt repairs that.
             if record.process.is_some_and(|process| process.has_open(&file)) {
-                return Err(in_use_error(&file));
+                return Err(in_use_error(file.display()));
             }
             let is_blank = std::fs::File::open(&file).and_then(|file| qcow2::is_blank(&file));
             if !is_blank.map_err(io("a layer of the disk"))? {
@@ -288,19 +294,18 @@ fn not_frozen_error() -> DriverError {
 
 /// The error for a guest that lacks one of its disks.
 pub(crate) fn disk_not_attached(disk: &Disk) -> DriverError {
-    let message =
-        format!("the guest does not have the disk {}; stop and start the VM", disk.first.display());
+    let message = format!("the guest does not have the disk {}; stop and start the VM", disk.first);
     DriverError::new(ErrorKind::Conflict, message)
 }
 
 /// The layer of `disk` that the guest writes, and the disk's target name. `None` if the disk is not attached.
 pub(crate) fn top_and_target(attached: &[AttachedDisk], disk: &Disk) -> Option<(Layer, String)> {
-    let old = original_path(&disk.first);
+    let old = disk.first.as_path().and_then(original_path).map(DiskPath::from);
     attached.iter().find_map(|attached| {
         if old.as_ref() == Some(&attached.file) {
             return Some((Layer::FIRST, attached.target.clone()));
         }
-        let (first, top) = layer::split_path(&attached.file);
+        let (first, top) = attached.file.split_layer();
         (first == disk.first).then(|| (top, attached.target.clone()))
     })
 }

@@ -7,14 +7,14 @@ use domain::id::VmId;
 use drivers::DriverError;
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::host::CallContext;
+use crate::context::Libvirt;
 
 unsafe extern "C" {
     /// The C library's `free`, for memory that libvirt allocates.
     fn free(memory: *mut c_void);
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Whether a disk of the guest has failed for lack of space. Queries QEMU, so it may block.
     pub(crate) fn lacks_space(&self, id: VmId) -> Result<bool, DriverError> {
         lacks_space(&self.require_domain(id)?).map_err(|error| self.failed(&error))

@@ -18,21 +18,23 @@ use serde::Deserialize;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    disk::{self, definition, layer::Disk},
+    context::{Disks, HostFiles},
+    disk::{self, definition},
     guest::xml,
     host::CallContext,
     libvirt::error::io,
     record::Record,
+    store::{DiskStore, layers::Layers},
 };
 
 /// Files next to orphaned disks: their description, and the guest's definition.
 const DESCRIPTION_FILE: &str = "orphan.json";
 const DEFINITION_FILE: &str = "domain.xml";
 
-impl CallContext {
+impl<'a> HostFiles<'a> {
     /// The driver's state directory.
-    pub(crate) fn state_directory(&self) -> &Path {
-        self.instances_dir.parent().unwrap_or(&self.instances_dir)
+    pub(crate) fn state_directory(&self) -> &'a Path {
+        self.instances_dir.parent().unwrap_or(self.instances_dir)
     }
 
     pub(crate) fn orphans_directory(&self) -> PathBuf {
@@ -46,7 +48,7 @@ impl CallContext {
     /// Makes `owner` the owner of all disks on this host.
     pub(crate) fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
         // Link the backing images first: the new owner may not know them, and would delete the files.
-        for entry in std::fs::read_dir(&self.instances_dir).map_err(io("the directory of VMs"))? {
+        for entry in std::fs::read_dir(self.instances_dir).map_err(io("the directory of VMs"))? {
             let instance = entry.map_err(io("the directory of VMs"))?.path();
             if let Err(error) = disk::link_base_image(&instance) {
                 tracing::warn!(body = %instance.display(), %error, "cannot link the image; it may get deleted");
@@ -54,7 +56,9 @@ impl CallContext {
         }
         owner::write(self.state_directory(), owner).map_err(io("the owner file"))
     }
+}
 
+impl Disks<'_> {
     /// Fails if disks that a guest may have written are missing, so that they are not recreated empty.
     pub(crate) fn check_disks_exist(
         &self,
@@ -69,13 +73,18 @@ impl CallContext {
         // Pools are checked in `create_own_disks`. For an instance from an older release, it is unknown whether it was
         // started.
         if launch.spec.pool.is_some()
-            || !started && (record.blank || self.find_domain(launch.vm)?.is_none())
+            || !started && (record.blank || self.libvirt.find_domain(launch.vm)?.is_none())
         {
             return Ok(());
         }
-        self.own_disks(launch)?.iter().try_for_each(|disk| self.written(disk).map(drop))
+        self.stores
+            .own_disks(launch)?
+            .iter()
+            .try_for_each(|disk| self.stores.written(disk).map(drop))
     }
+}
 
+impl CallContext {
     /// Removes an instance and keeps its disks as orphaned disks, unless they were never written.
     pub(crate) fn release_keep_disks(
         &self,
@@ -84,12 +93,12 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let id = request.vm;
         let mut record = self.claim_to_release(id, fence)?;
-        let directory = self.directory(id);
+        let directory = self.files().directory(id);
         let is_blank = record.blank && record.starts == 0;
         if !is_blank && directory.try_exists().map_err(io("the VM's directory"))? {
-            let domain = self.find_domain(id)?;
+            let domain = self.libvirt().find_domain(id)?;
             self.end_guest(id, domain.as_ref(), &mut record)?;
-            let destination = self.orphans_directory().join(orphan_id(id, fence));
+            let destination = self.files().orphans_directory().join(orphan_id(id, fence));
             write_description(request, domain.as_ref(), &directory, &destination)
                 .map_err(io("the description of the orphaned disks"))?;
             rename_durably(&directory, &destination)
@@ -101,14 +110,14 @@ impl CallContext {
 
     pub(crate) fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
         let mut orphans = Vec::new();
-        match std::fs::read_dir(self.orphans_directory()) {
+        match std::fs::read_dir(self.files().orphans_directory()) {
             Err(error) if error.kind() == Io::NotFound => {}
             Err(error) => return Err(io("the orphaned disks")(error)),
             Ok(entries) => {
                 let ids = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
                 let ids = ids.filter(|id| is_orphan_id(id));
                 orphans.extend(
-                    ids.map(|id| read_description(&self.orphans_directory().join(&id), id)),
+                    ids.map(|id| read_description(&self.files().orphans_directory().join(&id), id)),
                 );
             }
         }
@@ -132,14 +141,17 @@ impl CallContext {
             | ObservedState::Arrived => true,
             ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => false,
         };
-        let metadata =
-            self.find_domain(vm)?.and_then(|domain| VmMetadata::of(&domain)).unwrap_or_default();
+        let metadata = self
+            .libvirt()
+            .find_domain(vm)?
+            .and_then(|domain| VmMetadata::of(&domain))
+            .unwrap_or_default();
         Ok(Orphan {
             id: vm.to_string(),
             vm: vm.to_string(),
             project: metadata.project,
             name: metadata.name,
-            size_bytes: reclaimable_bytes(&self.directory(vm)),
+            size_bytes: reclaimable_bytes(&self.files().directory(vm)),
             since_wall_ms: 0,
             reason: owner::NOT_PLACED.to_owned(),
             running,
@@ -151,7 +163,7 @@ impl CallContext {
             let message = format!("{id:?} is not the id of orphaned disks");
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        match std::fs::remove_dir_all(self.orphans_directory().join(id)) {
+        match std::fs::remove_dir_all(self.files().orphans_directory().join(id)) {
             Err(error) if error.kind() != Io::NotFound => Err(io("the orphaned disks")(error)),
             Ok(()) | Err(_) => Ok(()),
         }
@@ -199,7 +211,8 @@ pub(crate) fn write_description(
     let definition = domain.and_then(|it| it.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE).ok());
     if let Some(definition) = definition {
         let definition =
-            definition::with_top_layers(&definition, &Disk::top_file).unwrap_or(definition);
+            definition::with_top_layers(&definition, &|disk| Layers::default().written(disk))
+                .unwrap_or(definition);
         let (from, to) = (directory.to_string_lossy(), destination.to_string_lossy());
         std::fs::write(directory.join(DEFINITION_FILE), definition.replace(&*from, &to))?;
     }

@@ -12,7 +12,7 @@ use std::{
 use drivers::DriverError;
 use serde::Deserialize;
 
-use crate::{guest::xml, host::CallContext, libvirt::error::io};
+use crate::{context::Libvirt, guest::xml, libvirt::error::io};
 
 /// A user and its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +68,7 @@ impl QemuUser {
     }
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Creates the directory in which QEMU creates its own files.
     pub(crate) fn create_qemu_directory(&self, directory: &Path) -> Result<(), DriverError> {
         let path = xml::qemu_directory(directory);

@@ -10,25 +10,25 @@ use domain::{
 use drivers::{DriverError, ErrorKind, LaunchSpec, pool::volume_directory};
 
 use crate::{
-    disk::{
-        self, in_use,
-        layer::{self, Disk},
-        reconcile::remove_synced,
-    },
-    host::CallContext,
+    context::{Disks, HostFiles, Libvirt, Stores},
+    disk::{self, in_use, reconcile::remove_synced},
     libvirt::error::io,
-    store::{Origin, has_files, rbd},
+    store::{
+        Origin,
+        disk::{Directory, Disk},
+        path::DiskPath,
+    },
 };
 
 /// A volume's disk in the directory of one of its copies.
-pub(crate) fn disk_in(directory: &Path) -> Disk {
+pub(crate) fn disk_in<D: Directory>(directory: D) -> Disk<D::Entry> {
     Disk::named(directory, "disk")
 }
 
 /// Whether a file belongs to a volume, and not to a disk that was attached outside NovaCron.
 pub(crate) fn is_volume(file: &Path) -> bool {
     let parent = file.parent().and_then(Path::parent).and_then(Path::file_name);
-    parent.is_some_and(|name| name == "volumes") || rbd::is_volume(file)
+    parent.is_some_and(|name| name == "volumes")
 }
 
 /// Target names for volumes. They sort after those of the other disks, of which there are fewer than 26.
@@ -36,21 +36,16 @@ pub(crate) fn target_names() -> impl Iterator<Item = String> {
     ('a'..='z').map(|letter| format!("vda{letter}"))
 }
 
-impl CallContext {
+impl Stores<'_> {
     /// The directory of one copy of a volume or of a VM's disks.
-    pub(crate) fn files_directory(&self, files: &DiskFiles) -> Result<PathBuf, DriverError> {
+    pub(crate) fn files_directory(&self, files: &DiskFiles) -> Result<DiskPath, DriverError> {
         match (&files.pool, files.owner) {
             (Some((name, id)), owner) => self.pools.copy_directory((name, *id), owner, files.copy),
             (None, DiskOwner::Volume(id)) => {
-                Ok(volume_directory(self.state_directory(), id, files.copy))
+                Ok(volume_directory(self.files.state_directory(), id, files.copy).into())
             }
-            (None, DiskOwner::Vm(id)) => Ok(self.own_directory(id, files.copy)),
+            (None, DiskOwner::Vm(id)) => Ok(self.files.own_directory(id, files.copy).into()),
         }
-    }
-
-    /// The directory on this host of one copy of a VM's own disks.
-    pub(crate) fn own_directory(&self, vm: VmId, copy: u64) -> PathBuf {
-        copy_directory(&self.directory(vm), copy)
     }
 
     pub(crate) fn volume(
@@ -63,20 +58,34 @@ impl CallContext {
         let disk = Disk { since, earlier, ..disk_in(&directory) };
         self.current_copy(launch, disk, attachment.pivot_target.as_ref())
     }
+}
 
+impl HostFiles<'_> {
+    /// The directory on this host of one copy of a VM's own disks.
+    pub(crate) fn own_directory(&self, vm: VmId, copy: u64) -> PathBuf {
+        copy_directory(&self.directory(vm), copy)
+    }
+
+    /// Whether a file is in a pool, where other hosts can access it.
+    pub(crate) fn is_pooled(&self, file: &DiskPath) -> bool {
+        !file.as_path().is_some_and(|path| path.starts_with(self.state_directory()))
+    }
+}
+
+impl Disks<'_> {
     /// Creates a volume on first use. A volume that was created before may hold data, and is never recreated.
     pub(crate) fn ensure_volume(
         &self,
         launch: &LaunchSpec,
         attachment: &AttachedVolume,
     ) -> Result<Disk, DriverError> {
-        let disk = self.volume(launch, attachment)?;
-        let store = self.store(&disk)?;
+        let disk = self.stores.volume(launch, attachment)?;
+        let store = self.stores.store(&disk)?;
         if store.exists(&disk)? {
             return Ok(disk);
         }
         if attachment.created {
-            return Err(layer::missing_disk_error(&disk.first));
+            return Err(disk.first.missing_error());
         }
         store.create(
             &disk,
@@ -89,25 +98,17 @@ impl CallContext {
 
     /// Deletes one copy of a volume or of a VM's disks.
     pub(crate) fn remove_copy(&self, files: &DiskFiles) -> Result<(), DriverError> {
-        self.cancel_copy((files.owner, files.copy))?;
-        let directory = self.files_directory(files)?;
+        self.copies.cancel_copy((files.owner, files.copy))?;
+        let directory = self.stores.files_directory(files)?;
         if let (DiskOwner::Vm(vm), 0, None) = (files.owner, files.copy, &files.pool) {
-            self.remove_original_paths(vm)?;
-            return remove_own_disks(&directory);
+            self.files.remove_original_paths(vm)?;
+            return remove_own_disks(&self.files.directory(vm));
         }
-        self.store_at(&directory)?.remove(&directory)
+        self.stores.store_at(&directory)?.remove(&directory)
     }
+}
 
-    /// Whether a file is in a pool, where other hosts can access it.
-    pub(crate) fn is_pooled(&self, file: &Path) -> bool {
-        !file.starts_with(self.state_directory())
-    }
-
-    /// Makes QEMU's user the permanent owner of a file if it is in a pool.
-    pub(crate) fn chown_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
-        if self.is_pooled(file) && has_files(file) { self.chown_to_qemu(file) } else { Ok(()) }
-    }
-
+impl Libvirt<'_> {
     /// Makes QEMU's user the owner of a file.
     pub(crate) fn chown_to_qemu(&self, file: &Path) -> Result<(), DriverError> {
         match self.qemu_user()? {

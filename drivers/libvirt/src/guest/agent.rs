@@ -5,7 +5,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 use virt::domain::Domain;
 
-use crate::{disk::storage::VmMetadata, host::CallContext};
+use crate::{context::Libvirt, disk::storage::VmMetadata};
 
 /// The name of the port on which a guest's agent listens.
 pub(crate) const PORT: &str = "org.qemu.guest_agent.0";
@@ -38,7 +38,7 @@ struct Target {
     state: Option<String>,
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// Whether the guest's agent responds to a ping. `None` if no agent is connected.
     pub(crate) fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
         let domain = self.require_domain(vm)?;

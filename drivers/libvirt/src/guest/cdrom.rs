@@ -10,7 +10,7 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use roxmltree::{Document, Node};
 use virt::{domain::Domain, sys};
 
-use crate::{disk::device::DiskDevice, host::CallContext};
+use crate::{context::Libvirt, disk::device::DiskDevice};
 
 /// The last ports of the SATA controller.
 const TARGETS: [&str; CDROMS_MAX] = ["sde", "sdf"];
@@ -45,7 +45,7 @@ pub(super) fn parse(definition: &str) -> Result<Document<'_>, DriverError> {
     })
 }
 
-impl CallContext {
+impl Libvirt<'_> {
     /// The guest's drives that have another medium than `launch` says.
     pub(crate) fn outdated_drives(
         &self,

@@ -32,13 +32,13 @@ impl CallContext {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        read(&xml::console_log(&self.directory(id)), offset, bytes_max)
+        read(&xml::console_log(&self.files().directory(id)), offset, bytes_max)
             .map_err(io("the console's log"))
     }
 
     pub(crate) fn console_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
         self.check_running(id)?;
-        Ok(xml::console_socket(&self.directory(id)))
+        Ok(xml::console_socket(&self.files().directory(id)))
     }
 
     /// Fails unless the guest is running or paused.

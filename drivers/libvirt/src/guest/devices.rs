@@ -167,8 +167,10 @@ impl CallContext {
             return Ok(());
         }
         let name = format!("pci_{}", function.replace([':', '.'], "_"));
-        let device = self.connect()?.lookup_node_device_by_name(&name);
-        device.and_then(|it| it.detach_flags(Some("vfio"), 0)).map_err(|error| self.failed(&error))
+        let device = self.libvirt().connect()?.lookup_node_device_by_name(&name);
+        device
+            .and_then(|it| it.detach_flags(Some("vfio"), 0))
+            .map_err(|error| self.libvirt().failed(&error))
     }
 
     /// Plugs and unplugs the USB devices of a running guest. One that was pulled from the host is skipped.
@@ -178,7 +180,7 @@ impl CallContext {
         domain: &Domain,
     ) -> Result<(), DriverError> {
         let element = |address: &str| -> Result<Option<String>, DriverError> {
-            let definition = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
+            let definition = domain.xml_desc(0).map_err(|error| self.libvirt().failed(&error))?;
             let (document, name) = (parse(&definition)?, usb_alias(address));
             let node = document.descendants().find(|node| alias(*node) == Some(&name));
             Ok(node.map(|node| definition[node.range()].to_owned()))
@@ -186,7 +188,8 @@ impl CallContext {
         let surplus = lock(&self.devices.ledger).surplus(launch.vm, &launch.spec.devices);
         for address in surplus.iter().filter(|address| address.starts_with("usb-")) {
             if let Some(device) = element(address)? {
-                self.unplug(domain, &device, address, || Ok(element(address)?.is_some()))?;
+                self.libvirt()
+                    .unplug(domain, &device, address, || Ok(element(address)?.is_some()))?;
             }
             self.devices.change(|ledger| {
                 ledger.free(address);
@@ -199,7 +202,7 @@ impl CallContext {
             if let Some(usb) = HostDevice::usb(device)
                 && element(&device.address)?.is_none()
             {
-                self.plug(domain, &usb.to_xml()?)?;
+                self.libvirt().plug(domain, &usb.to_xml()?)?;
             }
         }
         Ok(())

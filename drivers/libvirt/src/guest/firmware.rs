@@ -16,7 +16,7 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{disk::layer, host::CallContext, store::has_files};
+use crate::{context, store::path::DiskPath};
 
 /// Directories of firmware descriptors, from packages and from admins.
 const DESCRIPTOR_DIRS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
@@ -120,21 +120,18 @@ fn template_in(descriptor: &Value, is_secure: bool) -> Option<PathBuf> {
     template["filename"].as_str().filter(|_| fits).map(PathBuf::from)
 }
 
-impl CallContext {
+impl context::Firmware<'_> {
     /// Path of the guest's UEFI variable store.
     pub(crate) fn nvram(
         &self,
         launch: &LaunchSpec,
         directory: &Path,
-    ) -> Result<Option<PathBuf>, DriverError> {
+    ) -> Result<Option<DiskPath>, DriverError> {
         let Some(name) = nvram_name(launch.spec.firmware) else { return Ok(None) };
         let pool = self.pools.directory(launch)?;
-        let path = layer::join(pool.as_deref().unwrap_or(directory), name);
-        if has_files(&path)
-            && path.exists()
-            && let Some(user) = self.qemu_user()?
-        {
-            user.chown(std::slice::from_ref(&path))?;
+        let path = pool.unwrap_or_else(|| directory.into()).join(name);
+        if let Some(file) = path.as_file().filter(|file| file.exists()) {
+            self.libvirt.chown_to_qemu(file)?;
         }
         Ok(Some(path))
     }

@@ -6,7 +6,7 @@
 use std::{
     collections::BTreeMap,
     io::{self, Read},
-    path::{Path, PathBuf},
+    path::PathBuf,
 };
 
 use domain::{Fence, codec, disk::Layer, id::DiskKeyId};
@@ -16,11 +16,12 @@ use serde_bytes::ByteBuf;
 use twox_hash::XxHash3_64;
 
 use crate::{
-    disk::layer::Disk,
     libvirt::error::io,
     store::{
         DiskStore, Origin, State,
+        disk::Disk,
         export::{Access, Export},
+        path::DiskPath,
     },
 };
 
@@ -102,7 +103,7 @@ pub(crate) struct FirmwareDisk {
 impl FirmwareDisk {
     pub(crate) fn new(
         store: Box<dyn DiskStore>,
-        directory: &Path,
+        directory: &DiskPath,
         sockets: PathBuf,
     ) -> FirmwareDisk {
         FirmwareDisk { store, disk: Disk::named(directory, NAME), sockets }
@@ -189,7 +190,8 @@ mod tests {
     fn torn_write_leaves_the_archive_before_it() {
         let directory = tempfile::tempdir().unwrap();
         let sockets = directory.path().join("nbd");
-        let disk = FirmwareDisk::new(Box::new(Layers::default()), directory.path(), sockets);
+        let disk =
+            FirmwareDisk::new(Box::new(Layers::default()), &directory.path().into(), sockets);
         let archive =
             |state: &str| Archive { tpm: Some(ByteBuf::from(state)), ..Archive::default() };
         let tear = |slot: usize| {

@@ -21,11 +21,11 @@ use super::{
     firmware_disk::Files,
 };
 use crate::{
-    disk::{layer, reconcile::sync},
-    host::{CallContext, Host},
+    context::{Firmware, HostFiles},
+    disk::reconcile::sync,
     libvirt::{error::io, live::LiveSource},
     record::Record,
-    store::has_files,
+    store::path::DiskPath,
     transfer::write_durably,
 };
 
@@ -77,12 +77,12 @@ impl Definition {
         !self.devices.tpm.is_empty()
     }
 
-    fn nvram(&self) -> Option<PathBuf> {
+    fn nvram(&self) -> Option<DiskPath> {
         self.os.nvram.as_ref()?.source.as_ref()?.path()
     }
 }
 
-impl Host {
+impl HostFiles<'_> {
     pub(super) fn tpm_file(&self, vm: VmId) -> PathBuf {
         self.tpm_state_dir.join(vm.to_string()).join("tpm2").join(TPM_FILE)
     }
@@ -95,14 +95,14 @@ impl Host {
     }
 }
 
-impl CallContext {
+impl Firmware<'_> {
     fn restored_directory(&self, vm: VmId) -> PathBuf {
-        self.directory(vm).join("firmware")
+        self.files.directory(vm).join("firmware")
     }
 
     /// The TPM's state that the guest has, or gets at its next start.
     pub(super) fn tpm_state(&self, vm: VmId) -> Result<Option<Vec<u8>>, DriverError> {
-        for file in [self.restored_directory(vm).join(TPM_FILE), self.tpm_file(vm)] {
+        for file in [self.restored_directory(vm).join(TPM_FILE), self.files.tpm_file(vm)] {
             match std::fs::read(file) {
                 Err(error) if error.kind() == Io::NotFound => {}
                 read => return read.map(Some).map_err(io(FIRMWARE_STATE)),
@@ -113,7 +113,7 @@ impl CallContext {
 
     fn firmware_definition(&self, domain: &Domain) -> Result<Definition, DriverError> {
         let text = domain.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE);
-        Definition::parse(&text.map_err(|error| self.failed(&error))?)
+        Definition::parse(&text.map_err(|error| self.libvirt.failed(&error))?)
     }
 
     pub(crate) fn has_tpm(&self, domain: &Domain) -> Result<bool, DriverError> {
@@ -121,40 +121,31 @@ impl CallContext {
     }
 
     /// The files that the spec's firmware uses, whether they exist or not.
-    fn firmware_paths(&self, launch: &LaunchSpec) -> Result<Vec<PathBuf>, DriverError> {
-        let nvram = self.nvram(launch, &self.directory(launch.vm))?;
-        Ok(nvram.into_iter().chain(launch.spec.tpm.then(|| self.tpm_file(launch.vm))).collect())
-    }
-
-    fn has_firmware(&self, path: &Path) -> Result<bool, DriverError> {
-        if has_files(path) { exists(path) } else { self.has_blob(path) }
+    fn firmware_paths(&self, launch: &LaunchSpec) -> Result<Vec<DiskPath>, DriverError> {
+        let nvram = self.nvram(launch, &self.files.directory(launch.vm))?;
+        Ok(nvram
+            .into_iter()
+            .chain(launch.spec.tpm.then(|| self.files.tpm_file(launch.vm).into()))
+            .collect())
     }
 
     /// A file with the state at `path`, if there is any. An image or a volume is exported into the instance's directory.
     pub(crate) fn firmware_as_file(
         &self,
         vm: VmId,
-        path: PathBuf,
+        path: &DiskPath,
     ) -> Result<Option<PathBuf>, DriverError> {
-        if !self.has_firmware(&path)? {
-            return Ok(None);
-        }
-        if has_files(&path) {
-            return Ok(Some(path));
-        }
-        let file = self.directory(vm).join("exported.nvram");
-        self.read_blob(&path, &file)?;
-        Ok(Some(file))
+        self.stores.blob_as_file(path, self.files.directory(vm).join("exported.nvram"))
     }
 
     /// The file that an image or a volume of variables must get: a restored one, or the template if it is missing.
-    fn next_nvram(&self, vm: VmId, blob: &Path) -> Result<Option<PathBuf>, DriverError> {
-        let name = layer::entry_name(blob);
+    fn next_nvram(&self, vm: VmId, blob: &DiskPath) -> Result<Option<PathBuf>, DriverError> {
+        let name = blob.name();
         let restored = self.restored_directory(vm).join(name);
         if exists(&restored)? {
             return Ok(Some(restored));
         }
-        if self.has_blob(blob)? {
+        if self.stores.has_blob(blob)? {
             return Ok(None);
         }
         let message = "the host has no template for UEFI variables; run `apt install ovmf` there";
@@ -169,15 +160,15 @@ impl CallContext {
     ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
         let mut files = BTreeMap::new();
         for path in self.firmware_paths(launch)? {
-            let name = layer::entry_name(&path).to_owned();
+            let name = path.name().to_owned();
             let restored = self.restored_directory(launch.vm).join(&name);
             if exists(&restored)? {
                 files.insert(name, restored);
-            } else if let Some(file) = self.firmware_as_file(launch.vm, path.clone())? {
+            } else if let Some(file) = self.firmware_as_file(launch.vm, &path)? {
                 files.insert(name, file);
             } else if record.starts > 0 {
                 // This is normal if the spec has changed since the last start.
-                tracing::warn!(vm = %launch.vm, file = %path.display(), "a firmware file is missing, so the backup lacks it");
+                tracing::warn!(vm = %launch.vm, file = %path, "a firmware file is missing, so the backup lacks it");
             }
         }
         Ok(files)
@@ -198,7 +189,9 @@ impl CallContext {
         snapshot: Layer,
     ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
         match self.firmware_at(launch, snapshot)? {
-            Some(files) => write_files(launch, &files, &self.directory(launch.vm).join("exported")),
+            Some(files) => {
+                write_files(launch, &files, &self.files.directory(launch.vm).join("exported"))
+            }
             None => self.firmware_files(launch, record),
         }
     }
@@ -212,8 +205,8 @@ impl CallContext {
         if write_files(launch, files, &self.create_restored_directory(launch.vm)?)?.is_empty() {
             return Ok(());
         }
-        let nvram = self.nvram(launch, &self.directory(launch.vm))?;
-        self.install_restored(launch.vm, nvram.as_deref(), launch.spec.tpm)
+        let nvram = self.nvram(launch, &self.files.directory(launch.vm))?;
+        self.install_restored(launch.vm, nvram.as_ref(), launch.spec.tpm)
     }
 
     /// Creates the directory for restored files. `None` if the guest has run before.
@@ -225,12 +218,12 @@ impl CallContext {
         // The record does not count the starts before a failover or a deletion.
         let mut has_run = record.starts > 0;
         for path in self.firmware_paths(launch)? {
-            has_run |= self.has_firmware(&path)?;
+            has_run |= self.stores.has_blob(&path)?;
         }
         (!has_run).then(|| self.create_restored_directory(launch.vm)).transpose()
     }
 
-    /// The name that [`CallContext::firmware_files`] has for a part, if the VM has that part.
+    /// The name that [`Firmware::firmware_files`] has for a part, if the VM has that part.
     pub(crate) fn firmware_name(launch: &LaunchSpec, part: Part) -> Option<&'static str> {
         match part {
             Part::Nvram => nvram_name(launch.spec.firmware),
@@ -244,7 +237,7 @@ impl CallContext {
         let directory = self.restored_directory(vm);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
         created.map_err(io(FIRMWARE_STATE))?;
-        sync(&self.directory(vm))?;
+        sync(&self.files.directory(vm))?;
         Ok(directory)
     }
 
@@ -255,36 +248,36 @@ impl CallContext {
         domain: &Domain,
     ) -> Result<(), DriverError> {
         let definition = self.firmware_definition(domain)?;
-        self.install_restored(vm, definition.nvram().as_deref(), definition.has_tpm())
+        self.install_restored(vm, definition.nvram().as_ref(), definition.has_tpm())
     }
 
     fn install_restored(
         &self,
         vm: VmId,
-        nvram: Option<&Path>,
+        nvram: Option<&DiskPath>,
         has_tpm: bool,
     ) -> Result<(), DriverError> {
         let directory = self.restored_directory(vm);
-        if let Some(blob) = nvram.filter(|path| !has_files(path))
+        if let Some(blob) = nvram.filter(|path| path.as_file().is_none())
             && let Some(file) = self.next_nvram(vm, blob)?
         {
-            self.write_blob(&file, blob)?;
+            self.stores.write_blob(&file, blob)?;
         }
         if !exists(&directory)? {
             return Ok(());
         }
-        if let Some(nvram) = nvram.filter(|path| has_files(path))
+        if let Some(nvram) = nvram.and_then(DiskPath::as_file)
             && install(&directory, nvram).map_err(io(FIRMWARE_STATE))?
         {
-            self.chown_to_qemu(nvram)?;
+            self.libvirt.chown_to_qemu(nvram)?;
         }
         // libvirt gives the TPM's files to swtpm's user at each start.
         if has_tpm {
-            install(&directory, &self.tpm_file(vm)).map_err(io(FIRMWARE_STATE))?;
+            install(&directory, &self.files.tpm_file(vm)).map_err(io(FIRMWARE_STATE))?;
         }
         // Durably, or a later start could overwrite what the guest has changed.
         std::fs::remove_dir_all(&directory).map_err(io(FIRMWARE_STATE))?;
-        sync(&self.directory(vm))
+        sync(&self.files.directory(vm))
     }
 
     /// Removes the TPM state that libvirt has kept for a domain that no longer exists.
@@ -304,7 +297,7 @@ fn write_files(
     directory: &Path,
 ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
     DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(io(FIRMWARE_STATE))?;
-    let names = [Part::Nvram, Part::Tpm].map(|part| CallContext::firmware_name(launch, part));
+    let names = [Part::Nvram, Part::Tpm].map(|part| Firmware::firmware_name(launch, part));
     let files = names.into_iter().filter_map(|name| files.get_key_value(name?));
     let write = |(name, content): (&String, &serde_bytes::ByteBuf)| {
         write_durably(&directory.join(name), content).map(|()| (name.clone(), directory.join(name)))

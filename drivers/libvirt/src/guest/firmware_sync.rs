@@ -5,7 +5,7 @@
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
-    path::{Path, PathBuf},
+    path::PathBuf,
     time::{Duration, Instant, SystemTime},
 };
 
@@ -23,9 +23,11 @@ use super::{
     firmware_state::install_bytes,
 };
 use crate::{
+    context::{Firmware, HostFiles},
     disk::reconcile::remove_synced,
-    host::{CallContext, Host, LibvirtHost},
+    host::LibvirtHost,
     libvirt::error::io,
+    store::path::DiskPath,
     transfer::write_durably,
 };
 
@@ -39,13 +41,13 @@ const SAVE_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 struct Claim {
     /// The directory of the VM's disks.
-    directory: PathBuf,
+    directory: DiskPath,
     since: Fence,
     /// The checksum of the TPM's state that the disk has.
     saved: Option<u64>,
 }
 
-impl Host {
+impl HostFiles<'_> {
     fn claim_file(&self, vm: VmId) -> PathBuf {
         self.instances_dir.join(vm.to_string()).join("firmware.json")
     }
@@ -63,9 +65,13 @@ impl Host {
     }
 }
 
-impl CallContext {
-    pub(crate) fn firmware_disk(&self, directory: &Path) -> Result<FirmwareDisk, DriverError> {
-        Ok(FirmwareDisk::new(self.store_at(directory)?, directory, self.socket_directory()))
+impl Firmware<'_> {
+    pub(crate) fn firmware_disk(&self, directory: &DiskPath) -> Result<FirmwareDisk, DriverError> {
+        Ok(FirmwareDisk::new(
+            self.stores.store_at(directory)?,
+            directory,
+            self.files.socket_directory(),
+        ))
     }
 
     /// Lets this host save the VM's TPM.
@@ -73,13 +79,13 @@ impl CallContext {
         if !launch.spec.has_firmware_disk() {
             return Ok(());
         }
-        let directory = self.disk_directory(launch)?;
-        self.write_claim(launch.vm, &Claim { directory, since: launch.fence, saved: None })
+        let directory = self.stores.disk_directory(launch)?;
+        self.files.write_claim(launch.vm, &Claim { directory, since: launch.fence, saved: None })
     }
 
     /// Makes the firmware disk count at the next start, and not the TPM's file on this host.
     pub(crate) fn disclaim_firmware(&self, vm: VmId) -> Result<(), DriverError> {
-        remove_synced(&self.claim_file(vm))
+        remove_synced(&self.files.claim_file(vm))
     }
 
     /// Takes the firmware disk over, and applies the snapshots and the rollback that the VM's disks still lack. Call it
@@ -93,12 +99,12 @@ impl CallContext {
         if !launch.spec.has_firmware_disk() {
             return if is_offline { self.disclaim_firmware(vm) } else { Ok(()) };
         }
-        let own = self.own_disks(launch)?;
-        let top = own.first().map(|disk| self.store(disk)?.top(disk)).transpose()?;
+        let own = self.stores.own_disks(launch)?;
+        let top = own.first().map(|disk| self.stores.store(disk)?.top(disk)).transpose()?;
         if !is_offline && kept.last().copied() <= top {
             return Ok(());
         }
-        let disk = self.firmware_disk(&self.disk_directory(launch)?)?;
+        let disk = self.firmware_disk(&self.stores.disk_directory(launch)?)?;
         disk.create(launch.disks.key, launch.fence)?;
         let (top, earlier) = disk.update(|archive| {
             self.take_over(launch, archive, is_offline)?;
@@ -128,7 +134,7 @@ impl CallContext {
         archive: &mut Archive,
         is_offline: bool,
     ) -> Result<(), DriverError> {
-        let (vm, file) = (launch.vm, self.tpm_file(launch.vm));
+        let (vm, file) = (launch.vm, self.files.tpm_file(launch.vm));
         if archive.writer > launch.fence {
             return Err(DriverError::new(
                 ErrorKind::Fenced,
@@ -138,7 +144,7 @@ impl CallContext {
         // Without a claim, a guest that has run here had no firmware disk.
         let has_run = self.records.read(vm)?.is_some_and(|record| record.starts > 0);
         let is_newest =
-            self.claim(vm).map_or(has_run, |it| archive.writer <= it.since) && file.exists();
+            self.files.claim(vm).map_or(has_run, |it| archive.writer <= it.since) && file.exists();
         if let Some(state) =
             archive.tpm.as_ref().filter(|_| launch.spec.tpm && is_offline && !is_newest)
         {
@@ -177,7 +183,11 @@ impl CallContext {
         if !launch.spec.has_firmware_disk() {
             return Ok(None);
         }
-        Ok(self.firmware_disk(&self.disk_directory(launch)?)?.read()?.snapshots.remove(&snapshot))
+        Ok(self
+            .firmware_disk(&self.stores.disk_directory(launch)?)?
+            .read()?
+            .snapshots
+            .remove(&snapshot))
     }
 
     /// The archive for a replica that gets the checkpoint `until`.
@@ -186,7 +196,7 @@ impl CallContext {
         launch: &LaunchSpec,
         until: Layer,
     ) -> Result<Archive, DriverError> {
-        let mut archive = self.firmware_disk(&self.disk_directory(launch)?)?.read()?;
+        let mut archive = self.firmware_disk(&self.stores.disk_directory(launch)?)?.read()?;
         if let Entry::Vacant(entry) = archive.snapshots.entry(until) {
             entry.insert(self.present_firmware(launch)?);
         }
@@ -202,14 +212,17 @@ impl CallContext {
         if !launch.spec.has_firmware_disk() {
             return Ok(());
         }
-        let mut archive = self.firmware_disk(&self.files_directory(&task.from)?)?.read()?;
+        let mut archive = self.firmware_disk(&self.stores.files_directory(&task.from)?)?.read()?;
         archive.tpm = self.tpm_state(launch.vm)?.map(Into::into).or(archive.tpm);
-        self.firmware_disk(&self.files_directory(&task.to)?)?.replace(archive, task.key, task.fence)
+        self.firmware_disk(&self.stores.files_directory(&task.to)?)?
+            .replace(archive, task.key, task.fence)
     }
 
     /// Copies the TPM's state to the firmware disk if it has changed. Returns false if that must wait for a migration.
     pub(crate) fn save_tpm(&self, vm: VmId) -> Result<bool, DriverError> {
-        let Some((claim, state)) = self.claim(vm).zip(self.tpm_state(vm)?) else { return Ok(true) };
+        let Some((claim, state)) = self.files.claim(vm).zip(self.tpm_state(vm)?) else {
+            return Ok(true);
+        };
         let saved = Some(XxHash3_64::oneshot(&state));
         if saved == claim.saved {
             return Ok(true);
@@ -226,7 +239,7 @@ impl CallContext {
                 Ok(())
             })?;
         }
-        self.write_claim(vm, &Claim { saved, ..claim }).map(|()| true)
+        self.files.write_claim(vm, &Claim { saved, ..claim }).map(|()| true)
     }
 }
 
@@ -237,7 +250,7 @@ impl LibvirtHost {
         let mut retries: BTreeMap<VmId, Instant> = BTreeMap::new();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let modified = self.host.tpm_modification_times();
+            let modified = self.host.files().tpm_modification_times();
             saved.retain(|vm, at| modified.get(vm) == Some(at));
             retries.retain(|_, at| *at > Instant::now());
             for (vm, at) in modified {
@@ -245,13 +258,13 @@ impl LibvirtHost {
                     continue;
                 }
                 // The claim of a guest that starts or arrives exists before its TPM is written.
-                let Some(claim) = self.host.claim(vm) else {
+                let Some(claim) = self.host.files().claim(vm) else {
                     saved.insert(vm, at);
                     continue;
                 };
                 let Some(lock) = self.host.locks.try_take(vm) else { continue };
                 let kind = self.change_in(self.host.pools.name_of(&claim.directory));
-                let call = self.call(kind, Some(lock), move |ctx| ctx.save_tpm(vm));
+                let call = self.call(kind, Some(lock), move |ctx| ctx.firmware().save_tpm(vm));
                 let result = tokio::time::timeout(SAVE_TIMEOUT, call).await.unwrap_or(Ok(false));
                 if result.inspect_err(
                     |error| tracing::warn!(%vm, %error, "cannot save the state of a TPM; retrying"),

@@ -23,11 +23,13 @@ impl LibvirtHost {
         const TIMEOUT: Duration = Duration::from_secs(2);
         type Question = fn(&CallContext, VmId) -> Result<bool, DriverError>;
         let (question, yes, no): (Question, _, _) = match observation.halt_reason {
-            Some(HaltReason::DiskError) => {
-                (CallContext::lacks_space, HaltReason::NoSpace, Some(HaltReason::DiskError))
-            }
+            Some(HaltReason::DiskError) => (
+                |ctx, vm| ctx.libvirt().lacks_space(vm),
+                HaltReason::NoSpace,
+                Some(HaltReason::DiskError),
+            ),
             Some(HaltReason::InternalError) => (
-                |ctx, vm| Ok(has_internal_error(&ctx.require_domain(vm)?)),
+                |ctx, vm| Ok(has_internal_error(&ctx.libvirt().require_domain(vm)?)),
                 HaltReason::InternalError,
                 None,
             ),
@@ -50,7 +52,7 @@ impl CallContext {
         record: &mut Record,
         error: DriverError,
     ) -> Result<(), DriverError> {
-        let Some(domain) = self.find_domain(id)?.filter(has_internal_error) else {
+        let Some(domain) = self.libvirt().find_domain(id)?.filter(has_internal_error) else {
             return Err(error);
         };
         tracing::warn!(vm = %id, "KVM has had an internal error, so the guest is ended as crashed; libvirt's log of the guest has the details");

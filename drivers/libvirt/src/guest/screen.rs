@@ -31,7 +31,7 @@ impl Screen for LibvirtHost {
 impl CallContext {
     pub(crate) fn screen_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
         self.check_running(id)?;
-        let socket = xml::screen_socket(&self.directory(id));
+        let socket = xml::screen_socket(&self.files().directory(id));
         if socket.exists() {
             return Ok(socket);
         }
@@ -41,9 +41,9 @@ impl CallContext {
 
     pub(crate) fn screenshot(&self, id: VmId) -> Result<Vec<u8>, DriverError> {
         self.check_running(id)?;
-        let domain = self.require_domain(id)?;
-        take_screenshot(&self.connect()?, &domain).map_err(|error| match error {
-            ScreenshotError::Libvirt(error) => self.failed(&error),
+        let domain = self.libvirt().require_domain(id)?;
+        take_screenshot(&self.libvirt().connect()?, &domain).map_err(|error| match error {
+            ScreenshotError::Libvirt(error) => self.libvirt().failed(&error),
             ScreenshotError::Unusable(message) => DriverError::new(ErrorKind::Permanent, message),
         })
     }

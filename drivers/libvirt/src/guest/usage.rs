@@ -44,11 +44,13 @@ struct Target {
 
 impl CallContext {
     pub(crate) fn usage(&self, id: VmId) -> Result<Usage, DriverError> {
-        read_usage(&self.require_domain(id)?, self.net.as_ref()).map_err(|error| match error {
-            UsageError::Libvirt(error) => self.failed(&error),
-            UsageError::Definition(error) => {
-                let message = format!("the domain's definition cannot be read: {error}");
-                DriverError::new(ErrorKind::Protocol, message)
+        read_usage(&self.libvirt().require_domain(id)?, self.net.as_ref()).map_err(|error| {
+            match error {
+                UsageError::Libvirt(error) => self.libvirt().failed(&error),
+                UsageError::Definition(error) => {
+                    let message = format!("the domain's definition cannot be read: {error}");
+                    DriverError::new(ErrorKind::Protocol, message)
+                }
             }
         })
     }

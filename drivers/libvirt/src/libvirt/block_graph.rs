@@ -12,7 +12,7 @@ use virt::domain::Domain;
 
 use crate::{
     libvirt::{error::from_libvirt, live::AttachedDisk},
-    store::rbd,
+    store::path::DiskPath,
 };
 
 /// A part of QEMU's block graph.
@@ -49,7 +49,7 @@ struct Device {
 
 /// A file that QEMU has open.
 pub(crate) struct OpenFile {
-    pub(crate) path: PathBuf,
+    pub(crate) path: DiskPath,
     index: u32,
     /// The device that has this file as its top layer.
     device: Option<String>,
@@ -80,22 +80,19 @@ impl BlockGraph<'_> {
             let is_top = |top: &BlockNode| node_names(index).contains(&top.name);
             let device = devices.iter().find(|it| it.inserted.as_ref().is_some_and(is_top));
             let device = device.and_then(|device| device.qdev.clone());
-            Some(OpenFile {
-                path: rbd_image(&node.file).unwrap_or_else(|| node.file.clone()),
-                index,
-                device,
-            })
+            let path = options_in(&node.file).as_ref().and_then(DiskPath::from_qemu_options);
+            Some(OpenFile { path: path.unwrap_or_else(|| node.file.clone().into()), index, device })
         };
         let files = nodes.iter().filter_map(open_file).collect();
         Ok(BlockGraph { domain, nodes, files })
     }
 
-    pub(crate) fn file(&self, path: &Path) -> Option<&OpenFile> {
-        self.files.iter().find(|file| file.path == path)
+    pub(crate) fn file(&self, path: &DiskPath) -> Option<&OpenFile> {
+        self.files.iter().find(|file| file.path == *path)
     }
 
     /// QEMU's name for the content of a file.
-    pub(crate) fn node_name(&self, path: &Path) -> Option<String> {
+    pub(crate) fn node_name(&self, path: &DiskPath) -> Option<String> {
         Some(self.nodes(self.file(path)?.index).next()?.name.clone())
     }
 
@@ -115,7 +112,7 @@ impl BlockGraph<'_> {
     ) -> Result<(), DriverError> {
         let Some(device) = &from.device else { return Ok(()) };
         let to = self.file(&disk.file).ok_or_else(|| {
-            let message = format!("QEMU does not have {} open", disk.file.display());
+            let message = format!("QEMU does not have {} open", disk.file);
             DriverError::new(ErrorKind::Protocol, message)
         })?;
         self.reopen(to.index, disk.backing_indexes.first(), false)?;
@@ -168,11 +165,6 @@ pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(
 /// The options by which QEMU names a node that a path does not describe.
 fn options_in(name: &Path) -> Option<Value> {
     serde_json::from_str(name.to_str()?.strip_prefix("json:")?).ok()
-}
-
-fn rbd_image(name: &Path) -> Option<PathBuf> {
-    let options = options_in(name)?;
-    Some(rbd::path(&format!("{}/{}", options["pool"].as_str()?, options["image"].as_str()?)))
 }
 
 fn node_names(index: u32) -> [String; 2] {

@@ -1,6 +1,6 @@
 //! Reads a domain's disks and NICs from libvirt's XML.
 
-use std::{iter::successors, path::PathBuf};
+use std::iter::successors;
 
 use drivers::{DriverError, ErrorKind};
 use serde::{
@@ -11,7 +11,7 @@ use virt::domain::Domain;
 
 use crate::{
     network::interface::{Interface, Nic},
-    store::{lvm, rbd},
+    store::path::DiskPath,
 };
 
 #[derive(Deserialize)]
@@ -78,9 +78,9 @@ struct LiveMirror {
 #[derive(Deserialize)]
 pub(crate) struct LiveSource {
     #[serde(rename = "@file")]
-    file: Option<PathBuf>,
+    file: Option<String>,
     #[serde(rename = "@dev")]
-    device: Option<PathBuf>,
+    device: Option<String>,
     #[serde(rename = "@protocol")]
     protocol: Option<String>,
     #[serde(rename = "@name")]
@@ -89,10 +89,14 @@ pub(crate) struct LiveSource {
 
 impl LiveSource {
     /// The file, the logical volume, or the RBD image.
-    pub(crate) fn path(&self) -> Option<PathBuf> {
-        let image = self.name.as_deref().filter(|_| self.protocol.as_deref() == Some("rbd"));
-        let volume = self.device.clone().filter(|path| lvm::is_lvm(path));
-        image.map(rbd::path).or_else(|| self.file.clone()).or(volume)
+    pub(crate) fn path(&self) -> Option<DiskPath> {
+        let LiveSource { protocol, name, file, device } = self;
+        DiskPath::from_source(
+            protocol.as_deref(),
+            name.as_deref(),
+            file.as_deref(),
+            device.as_deref(),
+        )
     }
 }
 
@@ -108,7 +112,7 @@ pub(crate) struct AttachedDisk {
     /// The target name, such as `vda`.
     pub(crate) target: String,
     /// The top layer.
-    pub(crate) file: PathBuf,
+    pub(crate) file: DiskPath,
     /// The serial number of a volume.
     pub(crate) serial: Option<String>,
     pub(crate) is_writable: bool,
@@ -121,7 +125,7 @@ pub(crate) struct AttachedDisk {
 /// The destination of a block copy job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mirror {
-    pub(crate) file: PathBuf,
+    pub(crate) file: DiskPath,
     /// Whether the copy is in sync.
     pub(crate) is_ready: bool,
 }
@@ -220,7 +224,9 @@ mod tests {
             <virtualport><parameters profileid='x'/></virtualport><alias name='net2'/></interface>\
             </devices></domain>";
         let disks = parse_devices(live).unwrap().disks();
-        let summary = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_writable));
+        let summary = disks
+            .iter()
+            .map(|disk| (&*disk.target, disk.file.as_path().unwrap(), disk.is_writable));
         assert!(summary.eq([
             ("vda", "/vm/root.4.qcow2".as_ref(), true),
             ("vdb", "/vm/seed.iso".as_ref(), false),

@@ -35,13 +35,12 @@ use super::{
 };
 use crate::{
     calls::CallKind,
-    disk::{self, layer::Disk, volume},
+    disk::{self, volume},
     guest::firmware_disk,
     host::{CallContext, Host, LibvirtHost},
     libvirt::error::io,
     network::{interface::Attachment, vlan},
-    record::Record,
-    store::lvm::Access,
+    store::{disk::Disk, lvm::Access},
 };
 
 const EXPECTED_FILE: &str = "expected.json";
@@ -73,44 +72,37 @@ impl CallContext {
             return Err(DriverError::new(ErrorKind::Permanent, message));
         };
         let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
-        if self.find_domain(launch.vm)?.is_some() {
+        if self.libvirt().find_domain(launch.vm)?.is_some() {
             let message = "the host already has an instance of the VM";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         let open_vswitch = self.check_connections(launch)?;
         let expected = self.expected_disks(launch)?;
-        let local_disks = expected.all.iter().map(|first| self.state_directory().join(first));
+        let local_disks =
+            expected.all.iter().map(|first| self.files().state_directory().join(first));
         let directory = self.incoming_directory(launch.vm);
         let is_repeated = read_expected(&directory).is_ok_and(|it| it.fence == expected.fence);
         // Reset any record and disks from an earlier stay of the VM on this host, or from an earlier migration.
         if !is_repeated || !record.receiving || record.sending || record.offline {
-            self.stop_merging(launch.vm)?;
+            self.merges().stop_merging(launch.vm)?;
             let mut disks = local_disks.clone().map(Disk::from_first_file);
             disks.try_for_each(|disk| staging::remove_layers(&disk))?;
-            record = Record {
-                fence: record.fence,
-                generation: Some(launch.generation),
-                // The guest was started on another host.
-                starts: 1,
-                reboots: launch.reboots,
-                receiving: true,
-                process: record.process,
-                ..Record::default()
-            };
+            record.begin_receiving(launch);
             self.records.write(launch.vm, &record)?;
         }
-        self.create_incoming_networks(launch, &mut record)?;
-        launch.disks.keys().try_for_each(|key| self.define_key(key))?;
+        self.nics().create_incoming_networks(launch, &mut record)?;
+        launch.disks.keys().try_for_each(|key| self.libvirt().define_key(key))?;
         // Volumes on the host come only from the source. An empty file in their place could be taken for their data.
         let mut launch = launch.clone();
         launch.disks.volumes.retain(|attachment| attachment.pool.is_some());
-        let volumes = launch.disks.volumes.iter().map(|it| self.files_directory(&it.files()));
-        for directory in volumes.chain([self.disk_directory(&launch)]) {
-            self.volumes(&directory?, Access::Incoming)?;
+        let volumes =
+            launch.disks.volumes.iter().map(|it| self.stores().files_directory(&it.files()));
+        for directory in volumes.chain([self.stores().disk_directory(&launch)]) {
+            self.stores().volumes(&directory?, Access::Incoming)?;
         }
         let files = self.instance_files(&launch, false)?;
-        self.claim_firmware(&launch)?;
-        self.record_merge_work(&launch, &mut record)?;
+        self.firmware().claim_firmware(&launch)?;
+        self.disks().record_merge_work(&launch, &mut record)?;
         self.records.write(launch.vm, &record)?;
         create_mailbox(&directory, &expected).map_err(io("the directory for incoming layers"))?;
         let is_firmware =
@@ -124,7 +116,7 @@ impl CallContext {
     fn check_connections(&self, launch: &LaunchSpec) -> Result<Vec<String>, DriverError> {
         let mut open_vswitch = Vec::new();
         for connection in launch.connections.values() {
-            self.require_net()?;
+            self.nics().require_net()?;
             if let Connection::Vlan(vlan) = connection
                 && let Attachment::OpenVswitch { bridge, .. } = vlan::tagged(vlan)?
             {
@@ -136,11 +128,12 @@ impl CallContext {
 
     fn expected_disks(&self, launch: &LaunchSpec) -> Result<ExpectedDisks, DriverError> {
         // Disks in pools are outside the state directory.
-        let relative =
-            |first: &Path| first.strip_prefix(self.state_directory()).ok().map(Path::to_owned);
+        let relative = |first: &Path| {
+            first.strip_prefix(self.files().state_directory()).ok().map(Path::to_owned)
+        };
         let (mut all, mut required) = (Vec::new(), Vec::new());
         if launch.spec.pool.is_none() {
-            let directory = self.own_directory(launch.vm, launch.disks.copy);
+            let directory = self.files().own_directory(launch.vm, launch.disks.copy);
             let mut own = disk::own_disks(launch, &directory);
             // A guest of version 1 has a firmware disk too if its VM has got version 2 meanwhile.
             if launch.spec.tpm || launch.spec.firmware != Firmware::Bios {
@@ -149,8 +142,8 @@ impl CallContext {
             all.extend(own.iter().filter_map(|disk| relative(&disk.first)));
         }
         for attachment in launch.disks.volumes.iter().filter(|it| it.pool.is_none()) {
-            let directory = self.files_directory(&attachment.files())?;
-            let first = relative(&volume::disk_in(&directory).first);
+            let directory = self.stores().files_directory(&attachment.files())?;
+            let first = relative(&volume::disk_in(directory.require_path()?).first);
             required.extend(first.clone().filter(|_| attachment.created));
             all.extend(first);
         }
@@ -188,12 +181,12 @@ impl CallContext {
         let Some(mut record) = self.records.read(vm)?.filter(|record| record.receiving) else {
             return Err(transient("the host no longer expects the VM"));
         };
-        if changes_disks && self.find_domain(vm)?.is_some() {
+        if changes_disks && self.libvirt().find_domain(vm)?.is_some() {
             return Err(transient("the host already has an instance of the VM"));
         }
         let directory = self.incoming_directory(vm);
         let expected = read_expected(&directory).map_err(io("the list of expected disks"))?;
-        let root = self.state_directory().to_owned();
+        let root = self.files().state_directory().to_owned();
         let staging = Staging { root, directory: directory.join(LAYERS), expected };
         let reply = staging.execute(session, request, |payload| {
             File::open(directory.join(MAILBOX).join(PAYLOAD_FILE))?
@@ -201,7 +194,7 @@ impl CallContext {
         });
         // A dead driver process on the source may have requested a migration that began only now. Its QEMU may have
         // opened files that were just removed, because an incoming QEMU does not lock them at first.
-        if changes_disks && let Some(domain) = self.find_domain(vm)? {
+        if changes_disks && let Some(domain) = self.libvirt().find_domain(vm)? {
             self.end_guest(vm, Some(&domain), &mut record)?;
             return Err(transient("an earlier attempt interfered; migrate again"));
         }
@@ -229,7 +222,7 @@ impl CallContext {
         }
         let (directory, name) = (self.incoming_directory(vm), message::pool_name(vm));
         // libvirt may lack a storage driver. When it restarts, it forgets a transient pool without a directory.
-        let pools = self.connect().ok().and_then(|it| it.list_all_storage_pools(0).ok());
+        let pools = self.libvirt().connect().ok().and_then(|it| it.list_all_storage_pools(0).ok());
         for pool in pools.into_iter().flatten() {
             if pool.name().is_ok_and(|it| it == name)
                 && let Err(error) = pool.destroy()

@@ -37,7 +37,7 @@ use super::{
 use crate::{
     disk::{
         self, encryption,
-        layer::{self, Disk},
+        layer::{self, LayeredDisk},
         qcow2,
         snapshot::top_and_target,
         volume,
@@ -48,6 +48,7 @@ use crate::{
         error::io,
         live::{self, AttachedDisk},
     },
+    store::{disk::Disk, path::DiskPath},
 };
 
 /// How long a transfer may wait for the target, or for a disk, without sending anything.
@@ -133,11 +134,12 @@ impl CallContext {
     }
 
     /// The attached disks that the driver stores on this host.
-    fn attached_local_disks(&self, attached: &[AttachedDisk]) -> Vec<Disk> {
+    fn attached_local_disks(&self, attached: &[AttachedDisk]) -> Vec<LayeredDisk> {
         let files = attached.iter().map(|disk| &disk.file);
+        let files =
+            files.filter(|path| !self.files().is_pooled(path)).filter_map(DiskPath::as_path);
         files
             .filter(|file| disk::is_own_disk(file) || volume::is_volume(file))
-            .filter(|file| !self.is_pooled(file))
             .map(|file| Disk::from_first_file(layer::split_path(file).0))
             .collect()
     }
@@ -161,8 +163,9 @@ impl CallContext {
         expected: &[PathBuf],
         attached: &[AttachedDisk],
     ) -> Result<Option<LayerTransfer>, DriverError> {
-        let root = self.state_directory();
-        let is_expected = |disk: &Disk| expected.iter().any(|first| root.join(first) == disk.first);
+        let root = self.files().state_directory();
+        let is_expected =
+            |disk: &LayeredDisk| expected.iter().any(|first| root.join(first) == disk.first);
         if let Some(disk) = self.attached_local_disks(attached).iter().find(|it| !is_expected(it)) {
             let message = format!(
                 "the target host does not expect the disk {}; wait until the VM's disks have finished changing",
@@ -172,7 +175,7 @@ impl CallContext {
         }
         let mut transfer = LayerTransfer::default();
         for first in expected {
-            let written = top_and_target(attached, &Disk::from_first_file(root.join(first)))
+            let written = top_and_target(attached, &Disk::from_first_file(root.join(first).into()))
                 .filter(|(_, name)| attached.iter().any(|it| it.target == *name && it.is_writable));
             transfer.add(root, first, written.map(|(top, _)| top))?;
         }

@@ -42,7 +42,7 @@ impl CallContext {
         }
         let writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
         let (pooled, copied): (Vec<_>, Vec<_>) =
-            writable.partition(|disk| self.is_pooled(&disk.file));
+            writable.partition(|disk| self.files().is_pooled(&disk.file));
         let disks: Vec<String> = copied.into_iter().map(|disk| disk.target).collect();
         // The target already has each disk's image and frozen layers, so only the top layer is copied.
         if !disks.is_empty() {
@@ -60,11 +60,11 @@ impl CallContext {
         target.check_bridges(&live::nics(domain)?)?;
         let attached = live::disks(domain)?;
         let backing = |there: &std::path::Path| {
-            let here = attached
-                .iter()
-                .find(|it| target.target_disk_path(&it.file).is_some_and(|path| path == there));
+            let here = attached.iter().find(|it| {
+                target.target_disk_path(&it.file).is_some_and(|path| path.as_path() == Some(there))
+            });
             here.map_or(Ok(String::new()), |disk| {
-                self.source(disk.file.clone())?.backing_xml(there)
+                self.stores().source(disk.file.clone())?.backing_xml(there)
             })
         };
         let definition = with_encrypted_layers(&target.apply(&live)?, &backing)?;

@@ -22,12 +22,12 @@ use crate::{
         self,
         disk_space::file_system_space,
         in_use::lock_if_unused,
-        layer::{self, Disk},
+        layer::{self, LayeredDisk},
         qemu_img,
         reconcile::{remove_synced, sync},
     },
     libvirt::error::io,
-    store::ImageFile,
+    store::{ImageFile, disk::Disk},
 };
 
 const STAGED: &str = "an incoming layer";
@@ -115,7 +115,7 @@ impl Staging {
         Ok(reply)
     }
 
-    fn disk(&self, layout: &DiskLayout) -> Disk {
+    fn disk(&self, layout: &DiskLayout) -> LayeredDisk {
         Disk::from_first_file(self.root.join(&layout.first))
     }
 
@@ -284,7 +284,7 @@ impl StagedFile {
 
 /// Creates the empty layer into which QEMU copies the source's top layer.
 fn create_top_layer(
-    disk: &Disk,
+    disk: &LayeredDisk,
     top: &TopLayer,
     image: Option<&BackingFile>,
 ) -> Result<(), DriverError> {
@@ -305,7 +305,7 @@ fn create_top_layer(
 }
 
 /// Removes all layers of a disk, since a leftover higher one would become the top. Removes none if a QEMU has locked one.
-pub(super) fn remove_layers(disk: &Disk) -> Result<(), DriverError> {
+pub(super) fn remove_layers(disk: &LayeredDisk) -> Result<(), DriverError> {
     let directory = disk.first.parent().unwrap_or(Path::new("/"));
     let entries = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == Io::NotFound => return Ok(()),

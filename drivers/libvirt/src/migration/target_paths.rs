@@ -23,7 +23,7 @@ use crate::{
         xml::{self, InstanceFiles},
     },
     network::interface::{Attachment, Nic},
-    store::has_files,
+    store::path::DiskPath,
 };
 
 /// An instance's paths on one host, and the fence under which it was created there.
@@ -35,7 +35,7 @@ pub(crate) struct TargetPaths {
     initrd: Option<PathBuf>,
     /// Disks by name, then the seed, the volumes, the CDs, the VNC socket and the mailbox for layers. The last two are in this
     /// list because an older driver would reject a new field, but ignores an extra disk.
-    disks: Vec<PathBuf>,
+    disks: Vec<DiskPath>,
     console_socket: PathBuf,
     console_log: PathBuf,
     /// The UEFI variable store.
@@ -55,20 +55,21 @@ impl TargetPaths {
         mailbox: PathBuf,
         open_vswitch: Vec<String>,
     ) -> TargetPaths {
+        let cdroms = launch.hardware.cdroms.iter().flatten().cloned();
+        let others = cdroms.chain(sent).chain([xml::screen_socket(&files.directory), mailbox]);
+
         TargetPaths {
             fence: launch.fence.as_u64(),
             kernel: files.kernel.clone(),
             initrd: files.initrd.clone(),
-            disks: (files.disks.iter().map(Source::path).chain(&files.seed))
-                .chain(files.volumes.iter().map(DiskDevice::file))
-                .chain(launch.hardware.cdroms.iter().flatten())
-                .cloned()
-                .chain(sent)
-                .chain([xml::screen_socket(&files.directory), mailbox])
+            disks: (files.disks.iter().map(Source::path).cloned())
+                .chain(files.seed.as_deref().map(DiskPath::from))
+                .chain(files.volumes.iter().map(DiskDevice::file).cloned())
+                .chain(others.map(DiskPath::from))
                 .collect(),
             console_socket: xml::console_socket(&files.directory),
             console_log: xml::console_log(&files.directory),
-            nvram: files.nvram.as_ref().map(|source| source.path().clone()),
+            nvram: files.nvram.as_ref().map(|source| source.path().clone().into()),
             open_vswitch,
         }
     }
@@ -93,16 +94,20 @@ impl TargetPaths {
         self.fence
     }
 
+    fn paths(&self) -> impl DoubleEndedIterator<Item = &Path> {
+        self.disks.iter().filter_map(DiskPath::as_path)
+    }
+
     /// `None` if the target's driver is too old to receive layers.
     pub(super) fn mailbox(&self) -> Option<&Path> {
-        self.disks.iter().map(PathBuf::as_path).find(|path| path.ends_with(MAILBOX))
+        self.paths().find(|path| path.ends_with(MAILBOX))
     }
 
     /// The first file of each disk that is on the target's host, relative to its driver's state directory.
     pub(super) fn local_disks(&self) -> Vec<PathBuf> {
         // The mailbox is `STATE/incoming/VM/mailbox`.
         let state = self.mailbox().and_then(|mailbox| mailbox.ancestors().nth(3));
-        let local = self.disks.iter().filter_map(|path| path.strip_prefix(state?).ok());
+        let local = self.paths().filter_map(|path| path.strip_prefix(state?).ok());
         local
             .filter(|path| disk::is_own_disk(path) || volume::is_volume(path))
             .map(|path| layer::split_path(path).0)
@@ -167,14 +172,21 @@ impl TargetPaths {
     }
 
     /// A disk's path on the target. Keeps the source's file name, because only the source knows the top layer.
-    pub(super) fn target_disk_path(&self, file: &Path) -> Option<PathBuf> {
+    pub(super) fn target_disk_path(&self, layer: &DiskPath) -> Option<DiskPath> {
+        let Some(file) = layer.as_path() else {
+            // A location without a path is the same on every host.
+            let is_expected =
+                self.disks.iter().any(|target| target.split_layer().0 == layer.split_layer().0);
+            return is_expected.then(|| layer.clone());
+        };
+
         let key = |path: &Path| {
             let (first, _) = layer::split_path(path);
             let volume = volume::is_volume(path).then(|| first.parent()?.file_name()).flatten();
             (volume.map(ToOwned::to_owned), first.file_name().map(ToOwned::to_owned))
         };
-        let target = self.disks.iter().find(|target| key(target) == key(file))?;
-        Some(target.with_file_name(file.file_name()?))
+        let target = self.paths().find(|target| key(target) == key(file))?;
+        Some(target.with_file_name(file.file_name()?).into())
     }
 
     /// Replaces an element's host-specific attribute, if it has one.
@@ -193,10 +205,8 @@ impl TargetPaths {
                 protocol_error(&"the guest has more disks than the target host expects")
             })?;
             // Images and logical volumes have the same names on every host.
-            if !has_files(&target) {
-                return Ok(element);
-            }
-            ("file", path_to_str(&target)?.to_owned())
+            let Some(file) = target.as_file() else { return Ok(element) };
+            ("file", path_to_str(file)?.to_owned())
         } else if is_at(path, &["domain", "devices", "serial", "source"])
             || is_at(path, &["domain", "devices", "console", "source"])
         {
@@ -229,8 +239,8 @@ impl TargetPaths {
     /// Builds a new `<graphics>` element, because libvirt writes it in several forms. If an older target gave no
     /// socket, libvirt chooses one.
     fn screen(&self) -> Result<String, DriverError> {
-        let socket = self.disks.iter().rfind(|path| xml::is_screen_socket(path));
-        let screen = Graphics::vnc(socket.cloned());
+        let socket = self.paths().rfind(|path| xml::is_screen_socket(path));
+        let screen = Graphics::vnc(socket.map(Path::to_owned));
         quick_xml::se::to_string(&screen).map_err(|error| protocol_error(&error))
     }
 
@@ -347,15 +357,15 @@ mod tests {
         assert_eq!(older.apply(live).unwrap(), expected);
         // After a volume was detached, the next volume does not get its path.
         let disks = ["/p/vms/1/root.qcow2", "/p/volumes/7/disk.qcow2", "/p/volumes/8/disk.qcow2"];
-        let pooled = TargetPaths { disks: disks.map(PathBuf::from).into(), ..paths.clone() };
+        let pooled = TargetPaths { disks: disks.map(DiskPath::from).into(), ..paths.clone() };
         for (here, expected) in [
             ("/q/volumes/8/disk.4.qcow2", Some("/p/volumes/8/disk.4.qcow2")),
             ("/q/vms/1/root.9.qcow2", Some("/p/vms/1/root.9.qcow2")),
             ("/q/volumes/9/disk.qcow2", None),
         ] {
             assert_eq!(
-                pooled.target_disk_path(Path::new(here)),
-                expected.map(PathBuf::from),
+                pooled.target_disk_path(&here.into()),
+                expected.map(DiskPath::from),
                 "{here}"
             );
         }

@@ -78,9 +78,9 @@ impl CallContext {
     /// The addresses of a guest's NICs. Interfaces that exist only inside the guest are skipped, as they are not
     /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         let nics = live::interfaces(&domain)?;
-        if nics.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
+        if nics.is_empty() || !domain.is_active().map_err(|error| self.libvirt().failed(&error))? {
             return Ok(Vec::new());
         }
         let of_nics = |found: NicAddresses| {
@@ -98,7 +98,7 @@ impl CallContext {
     /// The endpoints of a running guest that the host knows without asking it, the likeliest first.
     pub(crate) fn known_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
         self.check_running(id)?;
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         let nics = live::interfaces(&domain)?;
         let mut found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE);
         found.extend(stored_leases(&domain));
@@ -113,7 +113,7 @@ impl CallContext {
 
     /// The endpoints that the guest's agent reports.
     pub(crate) fn reported_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
-        let domain = self.require_domain(id)?;
+        let domain = self.libvirt().require_domain(id)?;
         let found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
         Ok(endpoints(&live::interfaces(&domain)?, found))
     }

@@ -5,8 +5,8 @@ use drivers::{Connection, DriverError, LaunchSpec};
 use virt::domain::Domain;
 
 use crate::{
+    context::{Libvirt, Nics},
     disk::volume::not_released_error,
-    host::CallContext,
     libvirt::live,
     network::{
         interface::{Attachment, Model, Nic},
@@ -44,7 +44,7 @@ const fn awaits_connection(nic: &Nic) -> bool {
     nic.is_link_down && nic.attachment.is_connected_by_driver()
 }
 
-impl CallContext {
+impl Nics<'_> {
     /// Hotplugs and unplugs the NICs of a running guest.
     pub(crate) fn reconcile_nics(
         &self,
@@ -63,7 +63,7 @@ impl CallContext {
         };
         for nic in &attached {
             if !wanted.iter().any(|wanted| is_same(nic, wanted)) {
-                self.unplug(domain, &nic.to_xml()?, &format!("NIC {}", nic.mac), || {
+                self.libvirt.unplug(domain, &nic.to_xml()?, &format!("NIC {}", nic.mac), || {
                     Ok(live::nics(domain)?.contains(nic))
                 })?;
             }
@@ -75,18 +75,20 @@ impl CallContext {
             let is_link_down = nic.attachment.is_connected_by_driver();
             let machine = live::machine(domain)?;
             let model = Model::of(&launch.spec, machine.vcpus, machine.has_io_thread());
-            self.plug(domain, &Nic { is_link_down, model, ..nic.clone() }.to_xml()?)?;
+            self.libvirt.plug(domain, &Nic { is_link_down, model, ..nic.clone() }.to_xml()?)?;
         }
         for nic in live::nics(domain)?.into_iter().filter(awaits_connection) {
             self.connect_new_tap(launch.vm, &nic)?;
             let up = Nic { is_link_down: false, ..nic }.to_xml()?;
             let updated = domain.update_device_flags(&up, virt::sys::VIR_DOMAIN_AFFECT_LIVE);
-            updated.map_err(|error| self.failed(&error))?;
+            updated.map_err(|error| self.libvirt.failed(&error))?;
             log_config_error(domain.update_device_flags(&up, virt::sys::VIR_DOMAIN_AFFECT_CONFIG));
         }
         Ok(())
     }
+}
 
+impl Libvirt<'_> {
     /// Hotplugs a device.
     pub(crate) fn plug(&self, domain: &Domain, device: &str) -> Result<(), DriverError> {
         let live = domain.attach_device_flags(device, virt::sys::VIR_DOMAIN_AFFECT_LIVE);

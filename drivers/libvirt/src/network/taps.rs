@@ -17,6 +17,7 @@ use tokio::sync::broadcast::error::RecvError;
 use virt::domain::Domain;
 
 use crate::{
+    context::Nics,
     host::{CallContext, LibvirtHost, lock},
     libvirt::live,
     network::{
@@ -76,7 +77,7 @@ impl NetProcess {
     }
 }
 
-impl CallContext {
+impl Nics<'_> {
     pub(crate) fn require_net(&self) -> Result<&NetProcess, DriverError> {
         let message = "the host has no networks; set network_socket in its section of cluster.toml";
         self.net.as_ref().ok_or_else(|| DriverError::new(ErrorKind::Transient, message))
@@ -130,8 +131,8 @@ impl CallContext {
 
     /// The NICs of an instance whose taps may be unconnected.
     fn unconnected_nics(&self, vm: VmId) -> Result<Vec<Nic>, DriverError> {
-        let Some(domain) = self.find_domain(vm)? else { return Ok(Vec::new()) };
-        if !domain.is_active().map_err(|error| self.failed(&error))? {
+        let Some(domain) = self.libvirt.find_domain(vm)? else { return Ok(Vec::new()) };
+        if !domain.is_active().map_err(|error| self.libvirt.failed(&error))? {
             return Ok(Vec::new());
         }
         Ok(live::nics(&domain)?.into_iter().filter(may_be_unconnected).collect())
@@ -173,10 +174,10 @@ impl LibvirtHost {
 
     async fn connect_in_background(self, vm: VmId) {
         let connect = move |ctx: &CallContext| {
-            ctx.connect_within(vm, &ctx.unconnected_nics(vm)?, BRIEF_TIMEOUT)
+            ctx.nics().connect_within(vm, &ctx.nics().unconnected_nics(vm)?, BRIEF_TIMEOUT)
         };
         // Most events concern a guest that needs nothing, and must not wait for its lock.
-        let nics = self.run_read_only(move |ctx| ctx.unconnected_nics(vm)).await;
+        let nics = self.run_read_only(move |ctx| ctx.nics().unconnected_nics(vm)).await;
         if nics.is_ok_and(|nics| nics.is_empty()) {
             return;
         }

@@ -1,10 +1,6 @@
 //! Disks in a directory or on a SAN. Each boundary is a qcow2 layer that is backed by the content which it preserves.
 
-use std::{
-    collections::BTreeSet,
-    fs::File,
-    path::{Path, PathBuf},
-};
+use std::{collections::BTreeSet, fs::File, path::Path};
 
 use domain::{Fence, disk::Layer, id::DiskKeyId, image::FileKind};
 use drivers::{DriverError, ErrorKind, LaunchSpec, SnapshotFile};
@@ -20,11 +16,12 @@ use crate::{
         self,
         encryption::{key_of, qemu_name},
         in_use::lock_if_unused,
-        layer::{self, Disk, LayerStack, missing_layer},
+        layer::{self, LayerStack, LayeredDisk, missing_layer},
         qcow2, qemu_img, rebuild,
         reconcile::check_layer_limit,
     },
     libvirt::error::io,
+    store::{disk::Disk, path::DiskPath},
 };
 
 const DISK: &str = "the VM's disk";
@@ -48,7 +45,7 @@ impl Layers {
     /// Creates `layer` on top of `backing`.
     pub(crate) fn create_layer(
         &self,
-        disk: &Disk,
+        disk: &LayeredDisk,
         layer: Layer,
         backing: Layer,
         fence: Fence,
@@ -94,14 +91,16 @@ impl Layers {
 }
 
 /// The layer that has a state's content.
-fn layer_of(disk: &Disk, state: State) -> Result<Layer, DriverError> {
+fn layer_of(disk: &LayeredDisk, state: State) -> Result<Layer, DriverError> {
     match state {
-        State::Below(layer) => disk.stack()?.below(layer).ok_or_else(|| missing_layer(disk, layer)),
+        State::Below(layer) => {
+            disk.stack()?.below(layer).ok_or_else(|| missing_layer(&disk.to_disk(), layer))
+        }
         State::Written => Ok(layer::split_path(&disk.top_file()?).1),
     }
 }
 
-fn chain(disk: &Disk, state: State, image: Option<ImageFile>) -> Result<Chain, DriverError> {
+fn chain(disk: &LayeredDisk, state: State, image: Option<ImageFile>) -> Result<Chain, DriverError> {
     let top = layer_of(disk, state)?;
     let mut files: Chain =
         disk.stack()?.chain(top).map(|it| (disk.file(it), FileKind::Qcow2)).collect();
@@ -135,27 +134,28 @@ fn snapshot_layers(
 
 impl DiskStore for Layers {
     fn exists(&self, disk: &Disk) -> Result<bool, DriverError> {
-        disk.first.try_exists().map_err(io(DISK))
+        disk.first.require_path()?.try_exists().map_err(io(DISK))
     }
 
-    fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError> {
-        disk.top_file()
+    fn written(&self, disk: &Disk) -> Result<DiskPath, DriverError> {
+        Ok(disk.require_layered()?.top_file()?.into())
     }
 
     fn boundaries(&self, disk: &Disk) -> Result<BTreeSet<Layer>, DriverError> {
-        let stack = disk.stack()?;
+        let stack = disk.require_layered()?.stack()?;
         Ok(stack.layers().filter(|layer| stack.below(*layer).is_some()).collect())
     }
 
     fn top(&self, disk: &Disk) -> Result<Layer, DriverError> {
-        disk.stack()?.top().ok_or_else(|| layer::missing_disk_error(&disk.first))
+        disk.require_layered()?.stack()?.top().ok_or_else(|| disk.first.missing_error())
     }
 
     fn size(&self, disk: &Disk) -> Result<u64, DriverError> {
-        qcow2::size_of(&disk.top_file()?)
+        qcow2::size_of(&disk.require_layered()?.top_file()?)
     }
 
     fn key(&self, disk: &Disk) -> Result<Option<DiskKeyId>, DriverError> {
+        let disk = &disk.require_layered()?;
         let keys = disk
             .stack()?
             .layers()
@@ -165,7 +165,9 @@ impl DiskStore for Layers {
     }
 
     fn check_unused(&self, disk: &Disk) -> Result<(), DriverError> {
-        lock_if_unused(&disk.top_file()?).map(drop).map_err(|_| layer::disk_in_use_error(disk))
+        lock_if_unused(&disk.require_layered()?.top_file()?)
+            .map(drop)
+            .map_err(|_| layer::disk_in_use_error(disk))
     }
 
     fn create(
@@ -175,6 +177,7 @@ impl DiskStore for Layers {
         key: Option<DiskKeyId>,
         fence: Fence,
     ) -> Result<(), DriverError> {
+        let disk = &disk.require_layered()?;
         match origin {
             Origin::Empty(bytes) => {
                 self.medium.add(&disk.first, Room::full(bytes), fence, &|partial| {
@@ -186,7 +189,9 @@ impl DiskStore for Layers {
                 let is_copy = self.is_pooled || matches!(origin, Origin::Copy(..));
                 self.create_from_image(&disk.first, (image, bytes), is_copy, key, fence)
             }
-            Origin::Clone { of, to, layer } => self.medium.add_clone(of, to, (disk, layer), fence),
+            Origin::Clone { of, to, layer } => {
+                self.medium.add_clone(&of.require_layered()?, to, (disk, layer), fence)
+            }
         }?;
         if let Err(error) = disk::link_base_image(disk.first.parent().unwrap_or(&disk.first)) {
             tracing::debug!(disk = %disk.first.display(), %error, "cannot hard-link the backing image");
@@ -195,7 +200,8 @@ impl DiskStore for Layers {
     }
 
     fn check_can_cut(&self, disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
-        check_layer_limit(disk, disk.lowest_equal(self.top(disk)?, kept)?)
+        let layered = disk.require_layered()?;
+        check_layer_limit(&layered, layered.lowest_equal(self.top(disk)?, kept)?)
     }
 
     fn cut(
@@ -206,6 +212,7 @@ impl DiskStore for Layers {
         fence: Fence,
     ) -> Result<(), DriverError> {
         let top = self.top(disk)?;
+        let disk = &disk.require_layered()?;
         let backing = disk.lowest_equal(top, kept)?;
         self.create_layer(disk, layer, backing, fence)?;
         if backing == top { Ok(()) } else { self.remove_layer(&disk.file(top)) }
@@ -218,6 +225,7 @@ impl DiskStore for Layers {
         image: Option<ImageFile>,
         launch: &LaunchSpec,
     ) -> Result<(), DriverError> {
+        let disk = &disk.require_layered()?;
         let backing = layer_of(disk, State::Below(to))?;
         let Some(image) = image else {
             return self.create_layer(disk, layer, backing, launch.fence);
@@ -226,14 +234,20 @@ impl DiskStore for Layers {
     }
 
     fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError> {
-        qemu_img::resize(&qemu_name(&disk.top_file()?)?, bytes, self.size(disk)? > bytes)
+        qemu_img::resize(
+            &qemu_name(&disk.require_layered()?.top_file()?)?,
+            bytes,
+            self.size(disk)? > bytes,
+        )
     }
 
     fn reserve(&self, disk: &Disk, data_bytes: u64) -> Result<(), DriverError> {
-        self.medium.make_room(&disk.top_file()?, Room { data_bytes, disk_bytes: 0 })
+        self.medium
+            .make_room(&disk.require_layered()?.top_file()?, Room { data_bytes, disk_bytes: 0 })
     }
 
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
+        let disk = &disk.require_layered()?;
         Ok((qemu_name(&disk.file(layer_of(disk, state)?))?, FileKind::Qcow2))
     }
 
@@ -244,6 +258,7 @@ impl DiskStore for Layers {
         (since, state): (Since, State),
         image: Option<ImageFile>,
     ) -> Result<Changes, DriverError> {
+        let disk = &disk.require_layered()?;
         let new = chain(disk, state, image)?;
         let old = match since {
             Since::Empty => Chain::new(),
@@ -267,9 +282,10 @@ impl DiskStore for Layers {
         layer: Layer,
         since: Option<Layer>,
     ) -> Result<SnapshotFile, DriverError> {
+        let disk = &disk.require_layered()?;
         let stack = disk.stack()?;
-        let (content, since) =
-            snapshot_layers(&stack, layer, since).ok_or_else(|| missing_layer(disk, layer))?;
+        let (content, since) = snapshot_layers(&stack, layer, since)
+            .ok_or_else(|| missing_layer(&disk.to_disk(), layer))?;
         let file = qemu_name(&disk.file(content))?;
         let Some(since) = since.filter(|_| file != disk.file(content)) else {
             return Ok(SnapshotFile {
@@ -291,6 +307,7 @@ impl DiskStore for Layers {
 
     fn begin_copy(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
         const EARLIER: &str = "the files of an earlier copy";
+        let copy = &copy.require_layered()?;
         marker::mark_behind(&*self.medium, copy, fence)?;
         for file in
             std::fs::read_dir(copy.first.parent().unwrap_or(&copy.first)).map_err(io(EARLIER))?
@@ -304,15 +321,15 @@ impl DiskStore for Layers {
     }
 
     fn is_current(&self, copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
-        marker::is_current(&*self.medium, copy, fence)
+        marker::is_current(&*self.medium, &copy.require_layered()?, fence)
     }
 
     fn make_current(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
-        marker::make_current(&*self.medium, copy, fence)
+        marker::make_current(&*self.medium, &copy.require_layered()?, fence)
     }
 
-    fn remove(&self, directory: &Path) -> Result<(), DriverError> {
-        self.medium.remove_directory(directory)
+    fn remove(&self, directory: &DiskPath) -> Result<(), DriverError> {
+        self.medium.remove_directory(directory.require_path()?)
     }
 }
 

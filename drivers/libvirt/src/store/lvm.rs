@@ -30,14 +30,16 @@ use virt::domain::Domain;
 
 use super::medium::{Medium, Room, Write};
 use crate::{
+    context::Stores,
     disk::{
         encryption::{key_of, qemu_name},
-        layer::{Disk, missing_layer},
+        layer::{LayeredDisk, missing_layer},
         qcow2, qemu_img,
         reconcile::sync,
     },
-    host::{CallContext, lock},
+    host::lock,
     libvirt::live,
+    store::path::DiskPath,
     transfer::write_durably,
 };
 pub(crate) use growth::is_nearly_full;
@@ -49,7 +51,7 @@ const ROOT: &str = "/run/novacron/lvm";
 /// Stands for `/` in the name of a volume.
 const SEPARATOR: char = '+';
 
-pub(crate) fn is_lvm(path: &Path) -> bool {
+pub(super) fn is_lvm(path: &Path) -> bool {
     path.starts_with(ROOT)
 }
 
@@ -145,7 +147,7 @@ pub(crate) struct Volumes {
     folder: Folder,
 }
 
-impl CallContext {
+impl Stores<'_> {
     /// Lets this call take the VM's disks from a host that does not give them up.
     pub(crate) fn allow_preemption(&self, launch: &LaunchSpec) {
         self.lvm_call.placed.replace(Some((launch.vm, launch.lease_fence)));
@@ -155,18 +157,20 @@ impl CallContext {
     /// path is not on a SAN.
     pub(crate) fn volumes(
         &self,
-        path: &Path,
+        path: &DiskPath,
         access: Access,
     ) -> Result<Option<Volumes>, DriverError> {
         let Some(san) = self.pools.san_of(path)? else { return Ok(None) };
-        let folder = san.folder(path);
+        let folder = san.folder(path.require_path()?);
         let entry = (san.root(), folder.clone());
         if !self.lvm_call.entered.borrow().contains_key(&entry) {
             let user = san.enter(&folder);
             let placed = *self.lvm_call.placed.borrow();
             let allowed = placed.map(|(vm, lease)| {
                 move || {
-                    self.check_guard_allows(vm, lease).map_err(|it| io::Error::other(it.message))
+                    self.guard
+                        .check_guard_allows(vm, lease)
+                        .map_err(|it| io::Error::other(it.message))
                 }
             });
             let may_preempt = allowed.as_ref().map(|it| it as Permission);
@@ -247,13 +251,13 @@ impl Medium for Volumes {
     /// space of a removed one may go to another VM. So the copy counts only if they are all as they were.
     fn add_clone(
         &self,
-        of: &Disk,
+        of: &LayeredDisk,
         to: Layer,
-        (disk, _): (&Disk, Layer),
+        (disk, _): (&LayeredDisk, Layer),
         fence: Fence,
     ) -> Result<(), DriverError> {
         let (stack, source) = (of.stack()?, self.san.folder(&of.first));
-        let top = stack.below(to).ok_or_else(|| missing_layer(of, to))?;
+        let top = stack.below(to).ok_or_else(|| missing_layer(&of.to_disk(), to))?;
         let layers: Vec<String> = stack.chain(top).map(|layer| of.name(layer)).collect();
         let (name, key) = (qemu_name(&of.file(top))?, key_of(&of.file(top))?);
         let bytes = qcow2::size_of(&of.file(top))?;

@@ -16,15 +16,15 @@ use domain::Fence;
 use drivers::{DriverError, ErrorKind};
 
 use super::medium::Medium;
-use crate::{disk::layer::Disk, libvirt::error::io};
+use crate::{disk::layer::LayeredDisk, libvirt::error::io, store::disk::Disk};
 
 pub(super) const BEHIND: &str = "behind";
 
-fn marker_path(copy: &Disk, fence: Fence) -> PathBuf {
+fn marker_path(copy: &LayeredDisk, fence: Fence) -> PathBuf {
     copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
 }
 
-fn marker_fences(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
+fn marker_fences(copy: &LayeredDisk) -> Result<Vec<Fence>, DriverError> {
     let (Some(directory), Some(stem)) = (copy.first.parent(), copy.first.file_stem()) else {
         return Ok(Vec::new());
     };
@@ -47,7 +47,7 @@ fn marker_fences(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
 /// Marks a copy as behind. Must be called before any file of the copy is created.
 pub(crate) fn mark_behind(
     medium: &dyn Medium,
-    copy: &Disk,
+    copy: &LayeredDisk,
     fence: Fence,
 ) -> Result<(), DriverError> {
     medium.add_marker(&marker_path(copy, fence))
@@ -56,7 +56,7 @@ pub(crate) fn mark_behind(
 /// Whether `copy` is the current copy. Takes over its marker, so the caller must own the disk.
 pub(crate) fn is_current(
     medium: &dyn Medium,
-    copy: &Disk,
+    copy: &LayeredDisk,
     fence: Fence,
 ) -> Result<bool, DriverError> {
     let marker_fences = marker_fences(copy)?;
@@ -78,7 +78,7 @@ pub(crate) fn is_current(
 /// Makes `copy` the current copy. It must contain all writes, and nothing may still write to another copy.
 pub(crate) fn make_current(
     medium: &dyn Medium,
-    copy: &Disk,
+    copy: &LayeredDisk,
     fence: Fence,
 ) -> Result<(), DriverError> {
     match medium.remove(&marker_path(copy, fence)) {

@@ -6,7 +6,7 @@ use domain::{Fence, disk::Layer};
 use drivers::DriverError;
 
 use crate::{
-    disk::{self, clone, layer::Disk, reconcile::sync, user::QemuUser, volume},
+    disk::{self, clone, layer::LayeredDisk, reconcile::sync, user::QemuUser, volume},
     libvirt::error::io,
 };
 
@@ -39,9 +39,9 @@ pub(crate) trait Medium {
     /// Adds a disk with the content below the boundary `to` of another. A layer that it gets on top has this number.
     fn add_clone(
         &self,
-        of: &Disk,
+        of: &LayeredDisk,
         to: Layer,
-        clone: (&Disk, Layer),
+        clone: (&LayeredDisk, Layer),
         fence: Fence,
     ) -> Result<(), DriverError>;
 
@@ -95,9 +95,9 @@ impl Medium for Files {
 
     fn add_clone(
         &self,
-        of: &Disk,
+        of: &LayeredDisk,
         to: Layer,
-        (disk, layer): (&Disk, Layer),
+        (disk, layer): (&LayeredDisk, Layer),
         fence: Fence,
     ) -> Result<(), DriverError> {
         std::fs::create_dir_all(directory_of(&disk.first))

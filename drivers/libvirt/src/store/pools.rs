@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     io::ErrorKind as Io,
-    path::{Path, PathBuf},
+    path::Path,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -26,7 +26,11 @@ use super::{
     probe::Probe,
     rbd::{self, SharedPool},
 };
-use crate::{disk::disk_space, libvirt::error::io};
+use crate::{
+    disk::disk_space,
+    libvirt::error::io,
+    store::path::{DiskPath, Kind},
+};
 
 /// How long a report waits for a pool. The node waits 3 s for the report.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -78,11 +82,15 @@ impl Pool {
     }
 
     /// Whether a file, an image or a directory of them is in the pool.
-    fn has(&self, path: &Path) -> bool {
+    fn has(&self, path: &DiskPath) -> bool {
         match &self.location {
-            Location::Directory(directory) => path.starts_with(directory),
+            Location::Directory(directory) => {
+                path.as_path().is_some_and(|path| path.starts_with(directory))
+            }
             Location::Rbd(ceph) => rbd::split(path).is_some_and(|(pool, _)| pool == ceph.name),
-            Location::Lvm(group) => path.starts_with(lvm::root(group)),
+            Location::Lvm(group) => {
+                path.as_path().is_some_and(|path| path.starts_with(lvm::root(group)))
+            }
         }
     }
 }
@@ -169,24 +177,23 @@ impl Pools {
     }
 
     /// The name of the pool that has a file or an image.
-    pub(crate) fn name_of(&self, path: &Path) -> Option<&Name> {
+    pub(crate) fn name_of(&self, path: &DiskPath) -> Option<&Name> {
         self.all.iter().find(|(_, pool)| pool.has(path)).map(|(name, _)| name)
     }
 
     /// The Ceph pool that has an image.
-    pub(crate) fn ceph_of(&self, path: &Path) -> Result<Arc<SharedPool>, DriverError> {
+    pub(crate) fn ceph_of(&self, path: &DiskPath) -> Result<Arc<SharedPool>, DriverError> {
         let ceph = self.all.values().find(|pool| pool.has(path)).and_then(|pool| pool.ceph.clone());
-        ceph.ok_or_else(|| unavailable(format!("the host has no pool with {}", path.display())))
+        ceph.ok_or_else(|| unavailable(format!("the host has no pool with {path}")))
     }
 
     /// The SAN that has a path. `None` if the path is of another kind.
-    pub(crate) fn san_of(&self, path: &Path) -> Result<Option<Arc<San>>, DriverError> {
-        if !lvm::is_lvm(path) {
+    pub(crate) fn san_of(&self, path: &DiskPath) -> Result<Option<Arc<San>>, DriverError> {
+        if !matches!(path.0, Kind::Lvm(_)) {
             return Ok(None);
         }
         let san = self.all.values().find(|pool| pool.has(path)).and_then(|pool| pool.san.clone());
-        san.map(Some)
-            .ok_or_else(|| unavailable(format!("the host has no pool with {}", path.display())))
+        san.map(Some).ok_or_else(|| unavailable(format!("the host has no pool with {path}")))
     }
 
     pub(crate) fn has_san(&self) -> bool {
@@ -223,20 +230,20 @@ impl Pools {
         (name, id): (&Name, PoolId),
         owner: DiskOwner,
         copy: u64,
-    ) -> Result<PathBuf, DriverError> {
+    ) -> Result<DiskPath, DriverError> {
         let root = match self.verified(name, id)? {
             Location::Directory(root) => root.clone(),
             Location::Lvm(group) => lvm::root(group),
             Location::Rbd(ceph) => return Ok(rbd::directory(ceph, owner, copy)),
         };
         Ok(match owner {
-            DiskOwner::Vm(vm) => pool::vm_directory(&root, vm, copy),
-            DiskOwner::Volume(id) => pool::volume_directory(&root, id, copy),
+            DiskOwner::Vm(vm) => pool::vm_directory(&root, vm, copy).into(),
+            DiskOwner::Volume(id) => pool::volume_directory(&root, id, copy).into(),
         })
     }
 
     /// The directory of a VM's disks, if they are in a pool.
-    pub(crate) fn directory(&self, launch: &LaunchSpec) -> Result<Option<PathBuf>, DriverError> {
+    pub(crate) fn directory(&self, launch: &LaunchSpec) -> Result<Option<DiskPath>, DriverError> {
         let Some(name) = &launch.spec.pool else { return Ok(None) };
         let id = launch.pool.ok_or_else(|| {
             DriverError::new(ErrorKind::Protocol, format!("the request has no id for pool {name}"))

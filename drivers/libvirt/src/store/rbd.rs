@@ -19,7 +19,7 @@ mod tidy;
 use std::{
     collections::BTreeMap,
     ops::Range,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{Arc, Mutex, atomic::AtomicBool},
     time::{Duration, Instant},
 };
@@ -27,59 +27,50 @@ use std::{
 use domain::disk::{DiskOwner, Layer};
 use drivers::{
     DriverError, ErrorKind,
-    pool::ceph::{self, CephPool, SCHEME, Snapshot},
+    pool::ceph::{self, CephPool, Snapshot},
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use super::{State, allocation};
 use crate::{
-    disk::layer::{self, Disk, missing_layer},
+    disk::layer::missing_layer,
     host::lock,
+    store::{
+        disk::Disk,
+        path::{DiskPath, Kind},
+    },
 };
 
 const VOLUME_PREFIX: &str = "novacron-volume-";
 /// Separates a directory from a disk's name.
-const SEPARATOR: char = '_';
+pub(super) const SEPARATOR: char = '_';
 /// The time limit of a command that visits every object of an image.
 const LONG_TIMEOUT: Duration = Duration::from_secs(12 * 3_600);
 
 /// Splits `rbd:POOL/IMAGE`. `None` for a file.
-pub(crate) fn split(path: &Path) -> Option<(&str, &str)> {
-    path.to_str()?.strip_prefix(SCHEME)?.split_once('/')
-}
-
-pub(crate) fn is_rbd(path: &Path) -> bool {
-    split(path).is_some()
+pub(super) fn split(path: &DiskPath) -> Option<(&str, &str)> {
+    let Kind::Rbd(spec) = &path.0 else { return None };
+    spec.split_once('/')
 }
 
 /// The inverse of [`split`], for `POOL/IMAGE`.
-pub(crate) fn path(spec: &str) -> PathBuf {
-    format!("{SCHEME}{spec}").into()
+pub(super) fn path(spec: &str) -> DiskPath {
+    DiskPath(Kind::Rbd(spec.to_owned()))
 }
 
-pub(super) fn directory(ceph: &CephPool, owner: DiskOwner, copy: u64) -> PathBuf {
+pub(super) fn directory(ceph: &CephPool, owner: DiskOwner, copy: u64) -> DiskPath {
     path(&ceph.spec(&match owner {
         DiskOwner::Vm(vm) => format!("novacron-vm-{vm}.{copy}"),
         DiskOwner::Volume(volume) => format!("{VOLUME_PREFIX}{volume}.{copy}"),
     }))
 }
 
-/// The image with this name in a directory.
-pub(crate) fn join(directory: &Path, name: &str) -> PathBuf {
-    format!("{}{SEPARATOR}{name}", directory.display()).into()
-}
-
-/// The name that [`join`] was given.
-pub(crate) fn name_in_directory(path: &Path) -> Option<&str> {
-    Some(split(path)?.1.split_once(SEPARATOR)?.1)
-}
-
-pub(crate) fn is_volume(path: &Path) -> bool {
+pub(super) fn is_volume(path: &DiskPath) -> bool {
     image_name(path).starts_with(VOLUME_PREFIX)
 }
 
-fn image_name(path: &Path) -> &str {
+pub(super) fn image_name(path: &DiskPath) -> &str {
     split(path).map_or("", |(_, image)| image)
 }
 
@@ -113,7 +104,7 @@ pub(crate) type Answers = Arc<Mutex<BTreeMap<String, String>>>;
 pub(crate) struct Rbd {
     pool: Arc<SharedPool>,
     answers: Answers,
-    /// See [`CallContext::socket_directory`](crate::host::CallContext::socket_directory).
+    /// See [`HostFiles::socket_directory`](crate::context::HostFiles::socket_directory).
     sockets: PathBuf,
 }
 
@@ -189,14 +180,14 @@ impl Rbd {
     /// A disk's images, by the layer that began each.
     fn images(&self, disk: &Disk) -> Result<BTreeMap<Layer, String>, DriverError> {
         let of_disk = |image: String| {
-            let (first, layer) = layer::split_path(&path(&self.ceph().spec(&image)));
+            let (first, layer) = path(&self.ceph().spec(&image)).split_layer();
             (first == disk.first).then_some((layer, image))
         };
         Ok(self.all_images()?.into_iter().filter_map(of_disk).collect())
     }
 
     fn written_image(&self, disk: &Disk) -> Result<(Layer, String), DriverError> {
-        self.images(disk)?.pop_last().ok_or_else(|| layer::missing_disk_error(&disk.first))
+        self.images(disk)?.pop_last().ok_or_else(|| disk.first.missing_error())
     }
 
     /// The boundaries in an image. Snapshots that an admin has taken under other names are ignored.

@@ -19,6 +19,7 @@ use super::{
     send::{New, States, below},
 };
 use crate::{
+    context::Firmware,
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
     store::{Since, Source},
@@ -74,9 +75,9 @@ impl CallContext {
         part: Part,
         snapshot: Layer,
     ) -> Result<Blocks, DriverError> {
-        let name = CallContext::firmware_name(launch, part).ok_or_else(|| missing(launch, part))?;
-        let files = self.firmware_at(launch, snapshot)?;
-        let mut files = files.map_or_else(|| self.present_firmware(launch), Ok)?;
+        let name = Firmware::firmware_name(launch, part).ok_or_else(|| missing(launch, part))?;
+        let files = self.firmware().firmware_at(launch, snapshot)?;
+        let mut files = files.map_or_else(|| self.firmware().present_firmware(launch), Ok)?;
         let Some(data) = files.remove(name).map(|data| data.into_vec()) else {
             return Ok(Blocks::default());
         };
@@ -102,9 +103,9 @@ impl CallContext {
             (Some(open), _) => open,
             (None, Part::Disk(disk)) => self.open_top_layer(launch, disk)?,
             (None, Part::Nvram | Part::Tpm) => {
-                let name = CallContext::firmware_name(launch, part);
+                let name = Firmware::firmware_name(launch, part);
                 let name = name.ok_or_else(|| missing(launch, part))?;
-                let directory = self.create_restored_directory(launch.vm)?;
+                let directory = self.firmware().create_restored_directory(launch.vm)?;
                 return write_durably(&directory.join(name), &blocks.data);
             }
         };
@@ -136,7 +137,8 @@ impl CallContext {
     fn open_top_layer(&self, launch: &LaunchSpec, disk: DiskId) -> Result<OpenDisk, DriverError> {
         let source = self.writable_disks(launch, &[disk])?.remove(&disk);
         let source = source.ok_or_else(|| missing(launch, Part::Disk(disk)))?;
-        let export = Export::open((&source.0, source.1), Access::Write, &self.socket_directory());
+        let export =
+            Export::open((&source.0, source.1), Access::Write, &self.files().socket_directory());
         Ok(OpenDisk { disk, fence: launch.fence, export: export.map_err(io(DISK))?, source })
     }
 }

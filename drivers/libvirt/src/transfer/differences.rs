@@ -12,11 +12,11 @@ use super::{
     message::Extent,
 };
 use crate::{
-    disk::layer::Disk,
     libvirt::error::io,
     store::{
         Changes, DiskStore, ImageFile, Since, Source, State,
         allocation::{self, Content, UNIT},
+        disk::Disk,
     },
 };
 

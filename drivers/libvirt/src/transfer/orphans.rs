@@ -20,7 +20,7 @@ use super::{
 use crate::{
     disk::{
         in_use::lock_if_unused,
-        layer::Disk,
+        layer::LayeredDisk,
         reconcile::sync,
         storage::{rename_durably, write_description},
         volume,
@@ -41,13 +41,14 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         self.transfers.end((request.vm, Some(volume), copy));
         let files = DiskFiles { owner: DiskOwner::Volume(volume), copy, pool: None };
-        let directory = self.files_directory(&files)?;
+        let directory = self.stores().files_directory(&files)?.require_path()?.to_owned();
         let disk = volume::disk_in(&directory);
         let Some(top) = disk.stack()?.top().filter(|_| keep) else {
-            return self.remove_copy(&files);
+            return self.disks().remove_copy(&files);
         };
         let _lock = lock_if_unused(&disk.file(top))?;
-        let orphan = self.orphans_directory().join(volume_orphan_id(request.vm, (volume, copy)));
+        let orphan =
+            self.files().orphans_directory().join(volume_orphan_id(request.vm, (volume, copy)));
         std::fs::create_dir_all(&orphan).map_err(io(ORPHANS))?;
         write_description(request, None, &orphan, &orphan).map_err(io(ORPHANS))?;
         orphan.ancestors().skip(1).take(2).try_for_each(sync)?;
@@ -59,15 +60,20 @@ impl CallContext {
         &self,
         launch: &LaunchSpec,
         transfer: Transfer,
-    ) -> Result<Vec<Disk>, DriverError> {
+    ) -> Result<Vec<LayeredDisk>, DriverError> {
         // A VM that has migrated back since has the layer of the rescue too.
-        let is_old =
-            |disk: &Disk| disk.file(transfer.since).exists() && !disk.file(transfer.until).exists();
-        if newest(launch, transfer, vec![self.directory(launch.vm)], is_old)?.is_some() {
+        let is_old = |disk: &LayeredDisk| {
+            disk.file(transfer.since).exists() && !disk.file(transfer.until).exists()
+        };
+        if newest(launch, transfer, vec![self.files().directory(launch.vm)], is_old)?.is_some() {
             return Err(DriverError::new(ErrorKind::Conflict, "the disks are not orphaned yet"));
         }
-        let found =
-            newest(launch, transfer, orphans_of(launch, &self.orphans_directory())?, is_old)?;
+        let found = newest(
+            launch,
+            transfer,
+            orphans_of(launch, &self.files().orphans_directory())?,
+            is_old,
+        )?;
         found
             .ok_or_else(|| DriverError::new(ErrorKind::NotFound, "the orphaned disks were deleted"))
     }
@@ -84,8 +90,8 @@ fn newest(
     launch: &LaunchSpec,
     transfer: Transfer,
     directories: Vec<PathBuf>,
-    fits: impl Fn(&Disk) -> bool,
-) -> Result<Option<Vec<Disk>>, DriverError> {
+    fits: impl Fn(&LayeredDisk) -> bool,
+) -> Result<Option<Vec<LayeredDisk>>, DriverError> {
     let mut found = Vec::new();
     for directory in directories {
         // Disks that were moved are in a numbered subdirectory, and volumes in one with their id.

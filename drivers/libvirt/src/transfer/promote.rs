@@ -34,15 +34,16 @@ impl CallContext {
             }
             false => error,
         };
-        let (vm, directory) = (launch.vm, self.directory(launch.vm));
+        let (vm, directory) = (launch.vm, self.files().directory(launch.vm));
         let mut record = self.records.claim_to_create(vm, launch.fence)?;
         let _held = self.transfers.locks.take_blocking(vm);
         self.transfers.end((vm, None, number));
-        let replica = self.replica_directory(vm, number);
+        let replica = self.files().replica_directory(vm, number);
         if exists(&replica)? {
             // No guest has run before the rename, so the volumes are reset only then.
             for volume in launch.disks.volumes.iter().filter(|it| it.since < rollback.to) {
-                let files = self.files_directory(&volume.files())?;
+                let files =
+                    self.stores().files_directory(&volume.files())?.require_path()?.to_owned();
                 let disks = disks_in(launch, Some(volume.volume), &files)?;
                 reset_to(&disks, &files, rollback.to).map_err(unusable)?;
             }
@@ -50,12 +51,13 @@ impl CallContext {
                 .map_err(unusable)?;
             if exists(&directory)? {
                 // The source of an earlier migration was not released yet.
-                self.end_guest(vm, self.find_domain(vm)?.as_ref(), &mut record)?;
-                let orphan = self.orphans_directory().join(orphan_id(vm, launch.fence));
+                self.end_guest(vm, self.libvirt().find_domain(vm)?.as_ref(), &mut record)?;
+                let orphan = self.files().orphans_directory().join(orphan_id(vm, launch.fence));
                 rename_durably(&directory, &orphan).map_err(io("the VM's old directory"))?;
             }
             // Write this first: after a crash, the disks must not count as unwritten.
-            (record.blank, record.foreign, record.stacks) = (false, false, None);
+            record.take_over_disks();
+            record.stacks = None;
             self.records.write(vm, &record)?;
             rename_durably(&replica, &directory).map_err(io("the VM's replica"))?;
         }

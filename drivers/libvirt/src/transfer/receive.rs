@@ -33,7 +33,7 @@ use crate::{
         self,
         commit::set_backing,
         encryption::qemu_name,
-        layer::{Disk, LayerCleanup},
+        layer::{LayerCleanup, LayeredDisk},
         qcow2, qemu_img,
         reconcile::{remove_synced, sync},
     },
@@ -117,7 +117,7 @@ impl Receiver<'_> {
     }
 
     /// Returns the transfer's progress, and begins the transfer if it is new.
-    fn resume(&mut self, disks: &[Disk]) -> Result<Progress, DriverError> {
+    fn resume(&mut self, disks: &[LayeredDisk]) -> Result<Progress, DriverError> {
         let Transfer { since, until, goal, replica, .. } = self.transfer;
         self.writer.take_if(|it| it.transfer != self.transfer);
         if let Some(writer) = &self.writer {
@@ -166,7 +166,7 @@ impl Receiver<'_> {
 
     fn write(
         &mut self,
-        disk: &Disk,
+        disk: &LayeredDisk,
         progress: Progress,
         chunk: &Chunk,
         data: &[u8],
@@ -218,7 +218,12 @@ impl Receiver<'_> {
         Ok(self.writer.insert(writer).progress)
     }
 
-    fn open(&self, disk: &Disk, progress: Progress, size: u64) -> Result<Writer, DriverError> {
+    fn open(
+        &self,
+        disk: &LayeredDisk,
+        progress: Progress,
+        size: u64,
+    ) -> Result<Writer, DriverError> {
         let file = incoming_file(disk);
         if progress.offset == 0 {
             // The stored offset must not outlive the file that it describes.
@@ -252,7 +257,7 @@ impl Receiver<'_> {
     }
 
     /// Makes the complete incoming file the layer `since`.
-    fn install(&self, disk: &Disk) -> Result<(), DriverError> {
+    fn install(&self, disk: &LayeredDisk) -> Result<(), DriverError> {
         let Transfer { since, until, replica, .. } = self.transfer;
         if replica.is_some() {
             rename_synced(&incoming_file(disk), &disk.file(since))?;
@@ -260,7 +265,7 @@ impl Receiver<'_> {
         }
         let stack = disk.stack()?;
         if stack.below(until) != Some(since) {
-            return Err(missing_layer(disk, until));
+            return Err(missing_layer(&disk.to_disk(), until));
         }
         // A rescue only fills an empty layer that the guest does not use. Otherwise it was complete before.
         let is_blank = File::open(disk.file(since)).and_then(|file| qcow2::is_blank(&file));
@@ -279,7 +284,7 @@ impl Receiver<'_> {
         if let Some((_, archive)) = Archive::from_slot(firmware) {
             let disk = FirmwareDisk::new(
                 Box::new(Layers::default()),
-                &self.directory,
+                &self.directory.as_path().into(),
                 self.sockets.clone(),
             );
             disk.replace(archive, self.launch.disks.key, self.launch.fence)?;
@@ -295,7 +300,7 @@ impl Receiver<'_> {
 
 /// Removes all that a replica has received after a checkpoint. Changes nothing if a disk lacks the checkpoint.
 pub(super) fn reset_to(
-    disks: &[Disk],
+    disks: &[LayeredDisk],
     directory: &Path,
     checkpoint: Layer,
 ) -> Result<(), DriverError> {
@@ -308,26 +313,26 @@ pub(super) fn reset_to(
 }
 
 /// The layer with a checkpoint's content. Fails if a file of its chain is missing.
-pub(super) fn base_layer(disk: &Disk, checkpoint: Layer) -> Result<Layer, DriverError> {
+pub(super) fn base_layer(disk: &LayeredDisk, checkpoint: Layer) -> Result<Layer, DriverError> {
     let stack = disk.stack()?;
     match stack.chain(checkpoint).find(|layer| !stack.layers().any(|it| it == *layer)) {
-        Some(missing) => Err(missing_layer(disk, missing)),
-        None => stack.below(checkpoint).ok_or_else(|| missing_layer(disk, checkpoint)),
+        Some(missing) => Err(missing_layer(&disk.to_disk(), missing)),
+        None => stack.below(checkpoint).ok_or_else(|| missing_layer(&disk.to_disk(), checkpoint)),
     }
 }
 
-fn incoming_file(disk: &Disk) -> PathBuf {
+fn incoming_file(disk: &LayeredDisk) -> PathBuf {
     disk.first.with_extension("incoming")
 }
 
-fn remove_above(disk: &Disk, layer: Layer) -> Result<(), DriverError> {
+fn remove_above(disk: &LayeredDisk, layer: Layer) -> Result<(), DriverError> {
     remove_synced(&incoming_file(disk))?;
     let higher: Vec<Layer> = disk.stack()?.higher_than(layer).collect();
     higher.iter().rev().try_for_each(|layer| remove_synced(&disk.file(*layer)))
 }
 
 /// Merges the layers that are not kept. An upper layer hides all that is written below it until it is removed.
-fn merge(disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
+fn merge(disk: &LayeredDisk, kept: &[Layer]) -> Result<(), DriverError> {
     while let Some(step) = disk.stack()?.cleanup_steps(kept, |_| false).first().copied() {
         let unused = match step {
             LayerCleanup::Remove(layer) => layer,
@@ -358,7 +363,7 @@ fn shrink_to(base: &Path, top: &Path) -> Result<(), DriverError> {
     qemu_img::resize(&qemu_name(base)?, bytes, true)
 }
 
-fn replace_with_empty(disk: &Disk, layer: Layer, backing: Layer) -> Result<(), DriverError> {
+fn replace_with_empty(disk: &LayeredDisk, layer: Layer, backing: Layer) -> Result<(), DriverError> {
     let file = disk.first.with_extension("empty");
     remove_synced(&file)?;
     qemu_img::create(&file, Some((disk.name(backing).as_ref(), FileKind::Qcow2)), None, None)?;

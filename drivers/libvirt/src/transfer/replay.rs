@@ -11,18 +11,18 @@ use super::{
     send::CHUNK_BYTES,
 };
 use crate::{
+    context::Copies,
     disk::{
         copy::{CopyJob, DiskCopy},
         qcow2,
     },
-    host::CallContext,
     libvirt::error::io,
     store::{Origin, Since, State},
 };
 
 const COPY: &str = "the copy of a disk";
 
-impl CallContext {
+impl Copies<'_> {
     /// Copies the boundaries, oldest first, and then the written content unless a guest writes it.
     pub(crate) fn replay(
         &self,
@@ -32,9 +32,9 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let mut plans = Vec::new();
         for disk_copy @ DiskCopy { from, top_layer, .. } in disk_copies {
-            let store = self.store(from)?;
+            let store = self.stores.store(from)?;
             // A higher file is one that the guest has not been switched to.
-            let limit = top_layer.filter(|_| from.is_layered()).unwrap_or(Layer::NEVER);
+            let limit = from.layered().and(*top_layer).unwrap_or(Layer::NEVER);
             let layers: Vec<Layer> = store.boundaries(from)?.range(..=limit).copied().collect();
             let states = layers.iter().copied().map(State::Below);
             let states: Vec<State> =
@@ -46,12 +46,17 @@ impl CallContext {
             let (mut since, image) =
                 (Since::Empty, image.as_ref().map(|(file, kind)| (&**file, *kind)));
             for state in states {
-                let sockets = self.socket_directory();
-                let mut differences =
-                    Differences::open(&*self.store(from)?, from, (since, state), image, &sockets)?;
+                let sockets = self.files.socket_directory();
+                let mut differences = Differences::open(
+                    &*self.stores.store(from)?,
+                    from,
+                    (since, state),
+                    image,
+                    &sockets,
+                )?;
                 self.apply(&mut differences, disk_copy, fence, job)?;
                 if let State::Below(layer) = state {
-                    self.store(to)?.cut(to, layer, &layers, fence)?;
+                    self.stores.store(to)?.cut(to, layer, &layers, fence)?;
                     since = Since::Below(layer);
                 }
             }
@@ -95,7 +100,7 @@ impl CallContext {
         fence: Fence,
     ) -> Result<Export, DriverError> {
         let DiskCopy { to: copy, key, .. } = disk_copy;
-        let store = self.store(copy)?;
+        let store = self.stores.store(copy)?;
         if !store.exists(copy)? {
             store.create(copy, Origin::Empty(bytes), *key, fence)?;
         } else if store.size(copy)? != bytes {
@@ -103,7 +108,7 @@ impl CallContext {
         }
         store.reserve(copy, data_bytes)?;
         let (file, kind) = store.locate(copy, State::Written)?;
-        Export::open((&file, kind), Access::Write, &self.socket_directory()).map_err(io(COPY))
+        Export::open((&file, kind), Access::Write, &self.files.socket_directory()).map_err(io(COPY))
     }
 
     /// Makes a replayed copy ready for QEMU's mirror of the written content.
@@ -114,12 +119,15 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         const STEP: usize = 1 << 30;
         let DiskCopy { from, to, .. } = disk_copy;
-        let size = self.store(from)?.size(from)?;
+        let size = self.stores.store(from)?.size(from)?;
         let data_bytes =
-            if from.is_layered() { qcow2::stored_bytes(&self.written(from)?)? } else { size };
+            from.layered().map_or(Ok(size), |from| qcow2::stored_bytes(&from.top_file()?))?;
         let mut export = self.open_with_size(disk_copy, (size, data_bytes), fence)?;
         // QEMU will not know the file's backing file, and may skip zeros. Old data must not show through there later.
-        if !from.is_layered() && to.is_layered() && self.store(to)?.top(to)? > Layer::FIRST {
+        if from.layered().is_none()
+            && to.layered().is_some()
+            && self.stores.store(to)?.top(to)? > Layer::FIRST
+        {
             for offset in (0..size).step_by(STEP) {
                 let length = usize::try_from(size - offset).unwrap_or(STEP).min(STEP);
                 export.connection.write_zeros(offset, length).map_err(io(COPY))?;

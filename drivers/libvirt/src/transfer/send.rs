@@ -16,9 +16,9 @@ use super::{
 };
 use crate::{
     calls::CallKind,
-    disk::{self, layer::Disk},
+    disk::{self},
     host::{CallContext, LibvirtHost, lock},
-    store::{DiskStore, Since, State},
+    store::{DiskStore, Since, State, disk::Disk},
 };
 
 /// A replica's chunk ends once it has this much data.
@@ -142,21 +142,25 @@ impl CallContext {
         let find =
             |disks: Vec<Disk>| own_disk_ids(launch).zip(disks).find(|it| it.0 == states.disk);
         let disk = if let New::Orphan(transfer) = states.new {
-            self.stop_merging(launch.vm)?;
+            self.merges().stop_merging(launch.vm)?;
             let mut disks =
                 disk_ids(launch, transfer).into_iter().zip(self.disks_to_rescue(launch, transfer)?);
-            disks.find(|it| it.0 == states.disk)
+            disks.find(|(id, _)| *id == states.disk).map(|(id, disk)| (id, disk.to_disk()))
         } else {
             self.settle_for_transfer(launch)?;
             // Only a volume has to wait for its pool.
-            match find(self.own_disks(launch)?) {
-                None => self.disks_by_id(launch)?.remove_entry(&states.disk),
+            match find(self.stores().own_disks(launch)?) {
+                None => self.stores().disks_by_id(launch)?.remove_entry(&states.disk),
                 own => own,
             }
         };
         let (_, disk) =
             disk.ok_or_else(|| super::missing(launch, drivers::Part::Disk(states.disk)))?;
-        states.open(launch, (&*self.store(&disk)?, &disk), &self.socket_directory())
+        states.open(
+            launch,
+            (&*self.stores().store(&disk)?, &disk),
+            &self.files().socket_directory(),
+        )
     }
 
     fn read_firmware(
@@ -167,9 +171,11 @@ impl CallContext {
     ) -> Result<Vec<u8>, DriverError> {
         let data = match firmware_name(launch, transfer) {
             _ if has_firmware(transfer) && launch.spec.has_firmware_disk() => {
-                Some(self.archive_for_replica(launch, transfer.until)?.to_slot(1)?)
+                Some(self.firmware().archive_for_replica(launch, transfer.until)?.to_slot(1)?)
             }
-            Some(name) => self.present_firmware(launch)?.remove(name).map(|data| data.into_vec()),
+            Some(name) => {
+                self.firmware().present_firmware(launch)?.remove(name).map(|data| data.into_vec())
+            }
             None => None,
         };
         firmware_chunk(data, transfer, cursor)

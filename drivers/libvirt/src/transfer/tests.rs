@@ -11,7 +11,7 @@ use domain::{
 };
 
 use super::{message::Cursor, *};
-use crate::disk;
+use crate::{disk, disk::layer::LayeredDisk};
 
 /// A root disk of 16 MiB in `from`, on an image of 4 MiB, and its replica in `to`.
 struct Fixture {
@@ -49,8 +49,8 @@ impl Fixture {
         self.directory.path().join(name)
     }
 
-    fn disk(&self, side: &str) -> Disk {
-        Disk::from_first_file(self.path(side).join("root.qcow2"))
+    fn disk(&self, side: &str) -> LayeredDisk {
+        LayeredDisk::from_first_file(self.path(side).join("root.qcow2"))
     }
 
     #[track_caller]
@@ -91,7 +91,7 @@ impl Fixture {
         let states = States::for_replica(transfer, domain::disk::DiskId::Root);
         let mut differences = states.open(
             &self.launch,
-            (&store::layers::Layers::default(), &disk),
+            (&store::layers::Layers::default(), &disk.to_disk()),
             &self.path("nbd"),
         )?;
         let firmware = std::fs::read(self.path("from/uefi.nvram")).ok();

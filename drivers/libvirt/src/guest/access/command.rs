@@ -55,7 +55,7 @@ impl LibvirtHost {
         }
         let has_agent = self.run_read_only(move |ctx| {
             ctx.check_running(vm)?;
-            ctx.has_agent(&ctx.require_domain(vm)?)
+            ctx.libvirt().has_agent(&ctx.libvirt().require_domain(vm)?)
         });
         if !has_agent.await? {
             return unavailable("no agent runs in the guest");
@@ -120,9 +120,9 @@ impl LibvirtHost {
         // the thaw.
         drop(self.host.locks.take(vm).await);
         self.call(CallKind::Agent, Some(lock), move |ctx| {
-            let domain = ctx.require_domain(vm)?;
+            let domain = ctx.libvirt().require_domain(vm)?;
             let response = domain.qemu_agent_command(&request.to_string(), TIMEOUT_S, 0);
-            let response = response.map_err(|error| ctx.failed(&error))?;
+            let response = response.map_err(|error| ctx.libvirt().failed(&error))?;
             let mut response: serde_json::Map<_, _> =
                 serde_json::from_str(&response).unwrap_or_default();
             Ok(response.remove("return").unwrap_or_default())

@@ -29,7 +29,7 @@ impl LibvirtHost {
     ) -> Result<CheckResult, DriverError> {
         self.run_read_only(move |ctx| ctx.check_running(vm)).await?;
         let Some(port) = health::port(check) else {
-            let responds = self.query_qemu(vm, move |ctx| ctx.ping_agent(vm)).await?;
+            let responds = self.query_qemu(vm, move |ctx| ctx.libvirt().ping_agent(vm)).await?;
             let reason = "the guest's agent does not respond; install and start qemu-guest-agent";
             return Ok(CheckResult::passed_if(responds == Some(true), reason));
         };
@@ -45,13 +45,13 @@ impl LibvirtHost {
 impl CallContext {
     /// Prefers the first routed NIC that is not private, because published ports lead to that one.
     fn route_to(&self, vm: VmId, port: u16) -> Result<Route, DriverError> {
-        let nics = live::nics(&self.require_domain(vm)?)?;
+        let nics = live::nics(&self.libvirt().require_domain(vm)?)?;
         let routed = nics.iter().filter_map(|nic| {
             let Attachment::Routed(routed) = &nic.attachment else { return None };
             Some((routed.namespace != SHARED, nic.mac))
         });
         if let Some((_, mac)) = routed.min_by_key(|(is_private, _)| *is_private) {
-            return self.require_net()?.connect(vm, mac, port).map(Route::Routed);
+            return self.nics().require_net()?.connect(vm, mac, port).map(Route::Routed);
         }
         let known = self.known_endpoints(vm)?;
         if known.is_empty() {

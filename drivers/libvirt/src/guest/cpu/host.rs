@@ -69,14 +69,15 @@ struct HostFeature {
 impl CallContext {
     /// The CPUs that the host can offer to guests.
     pub(crate) fn cpus(&self) -> Result<Cpus, DriverError> {
-        let connect = self.connect()?;
+        let connect = self.libvirt().connect()?;
         let (arch, machine) = (Some("x86_64"), Some(MACHINE));
         let xml = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
-        let xml = xml.map_err(|error| self.failed(&error))?;
+        let xml = xml.map_err(|error| self.libvirt().failed(&error))?;
         let mut cpus = parse_cpu_models(&xml)?;
         (cpus.vcpus_max, cpus.overhead_mib) = (VCPUS_MAX, OVERHEAD_MIB);
-        cpus.machine_types =
-            parse_machine_types(&connect.capabilities().map_err(|error| self.failed(&error))?)?;
+        cpus.machine_types = parse_machine_types(
+            &connect.capabilities().map_err(|error| self.libvirt().failed(&error))?,
+        )?;
         match own_cpu(&xml).and_then(|own| parse_features(&self.expand_cpu(&connect, &own)?)) {
             Ok(features) => cpus.features = features,
             Err(error) => {

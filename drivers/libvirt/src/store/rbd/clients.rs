@@ -8,7 +8,7 @@ use drivers::{DriverError, ErrorKind, pool::ceph};
 use serde::Deserialize;
 
 use super::Rbd;
-use crate::disk::layer::Disk;
+use crate::store::disk::Disk;
 
 /// How long a client stays on the blocklist, seconds. Ceph's default of an hour is shorter than a suspended host sleeps.
 const BLOCKLIST_S: &str = "604800";
@@ -63,7 +63,7 @@ impl Rbd {
                 ceph::TIMEOUT,
             );
             add.map_err(|error| waits(self.failed(&error)))?;
-            tracing::warn!(disk = %disk.first.display(), what = client, "blocklisted an earlier client of the disk");
+            tracing::warn!(disk = %disk.first, what = client, "blocklisted an earlier client of the disk");
             self.forget_answers();
         }
         Ok(())

@@ -1,20 +1,20 @@
 //! The calls of [`DiskStore`] on Ceph.
 
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-};
+use std::collections::BTreeSet;
 
 use domain::{Fence, disk::Layer, id::DiskKeyId};
 use drivers::{DriverError, LaunchSpec, SnapshotFile};
 
 use super::{Rbd, image_name};
 use crate::{
-    disk::layer::{self, Disk},
+    background::Recheck,
+    disk::layer::{self},
     libvirt::error::io,
     store::{
-        Changes, DiskStore, ImageFile, Origin, Since, Source, State,
+        Changes, DiskStore, ImageFile, Import, Origin, Since, Source, State,
         allocation::{Allocation, RANGES_MAX, coarsen},
+        disk::Disk,
+        path::DiskPath,
     },
 };
 
@@ -23,8 +23,8 @@ impl DiskStore for Rbd {
         Ok(!self.images(disk)?.is_empty())
     }
 
-    fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError> {
-        Ok(disk.file(self.written_image(disk)?.0))
+    fn written(&self, disk: &Disk) -> Result<DiskPath, DriverError> {
+        Ok(disk.path(self.written_image(disk)?.0))
     }
 
     fn boundaries(&self, disk: &Disk) -> Result<BTreeSet<Layer>, DriverError> {
@@ -96,7 +96,7 @@ impl DiskStore for Rbd {
         image: Option<ImageFile>,
         launch: &LaunchSpec,
     ) -> Result<(), DriverError> {
-        let (branch, parent) = (disk.file(layer), self.name(disk, State::Below(to))?);
+        let (branch, parent) = (disk.path(layer), self.name(disk, State::Below(to))?);
         match image {
             Some(image) => {
                 let (old, snapshot) = self.find(disk, State::Below(to))?;
@@ -180,8 +180,16 @@ impl DiskStore for Rbd {
         self.mark_current(copy, fence)
     }
 
-    fn remove(&self, directory: &Path) -> Result<(), DriverError> {
+    fn remove(&self, directory: &DiskPath) -> Result<(), DriverError> {
         self.remove_directory(directory)
+    }
+
+    fn import_disks(&self, imports: &[Import]) -> Result<(), DriverError> {
+        self.import_missing(imports)
+    }
+
+    fn tidy(&self, disk: &Disk, kept: &[Layer], horizon: Layer) -> Result<Recheck, DriverError> {
+        self.remove_unused(disk, kept, horizon)
     }
 
     fn exclude(

@@ -1,7 +1,7 @@
 //! An encrypted disk on Ceph is one qcow2 file with a LUKS header, inside an image. Its boundaries are still the image's
 //! snapshots. QEMU's plain `luks` format would read every unwritten block as random bytes, which no copy could skip.
 
-use std::{collections::BTreeMap, io, ops::Range, os::unix::fs::DirBuilderExt, path::Path};
+use std::{collections::BTreeMap, io, ops::Range, os::unix::fs::DirBuilderExt};
 
 use domain::{disk::Layer, id::DiskKeyId, image::FileKind};
 use drivers::DriverError;
@@ -14,6 +14,7 @@ use crate::{
         ImageFile, Source,
         allocation::{L1_TABLE_OFFSET, OFFSET_MASK, UNIT, append},
         export::{Access, Export},
+        path::DiskPath,
     },
 };
 
@@ -40,7 +41,7 @@ impl Rbd {
     }
 
     /// The key of the image at `path`. An image that is no disk, or does not exist yet, has none.
-    pub(crate) fn key_at(&self, path: &Path) -> Result<Option<DiskKeyId>, DriverError> {
+    pub(crate) fn key_at(&self, path: &DiskPath) -> Result<Option<DiskKeyId>, DriverError> {
         if self.has_file(path)? { self.key_of(image_name(path)) } else { Ok(None) }
     }
 

@@ -11,12 +11,12 @@ use domain::{id::Digest, image::FileKind};
 use drivers::{DriverError, pool::ceph};
 use serde::Deserialize;
 
-use super::{LONG_TIMEOUT, Rbd, image_name, join};
+use super::{LONG_TIMEOUT, Rbd, image_name};
 use crate::{
-    disk::{self, in_use::in_use_error, layer},
+    disk::{self, in_use::in_use_error},
     host::lock,
     libvirt::error::io,
-    store::ImageFile,
+    store::{ImageFile, path::DiskPath},
 };
 
 /// `fast-diff` lists changes without reading objects, and `deep-flatten` frees a clone's snapshots from its parent.
@@ -179,12 +179,12 @@ impl Rbd {
     }
 
     /// Whether a small image that is no disk exists, such as that of UEFI variables.
-    pub(crate) fn has_file(&self, path: &Path) -> Result<bool, DriverError> {
+    pub(crate) fn has_file(&self, path: &DiskPath) -> Result<bool, DriverError> {
         self.has_image(image_name(path))
     }
 
     /// Replaces such an image with the content of a file. It is missing for a moment.
-    pub(crate) fn write_file(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
+    pub(crate) fn write_file(&self, from: &Path, to: &DiskPath) -> Result<(), DriverError> {
         let bytes = from.metadata().map_err(io(&from.to_string_lossy()))?.len();
         self.remove_image(image_name(to))?;
         self.create_image(image_name(to), |partial| {
@@ -193,7 +193,7 @@ impl Rbd {
     }
 
     /// Replaces a file with the content of such an image.
-    pub(crate) fn read_file(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
+    pub(crate) fn read_file(&self, from: &DiskPath, to: &Path) -> Result<(), DriverError> {
         let partial = to.with_extension(partial_name());
         let export = [
             "export",
@@ -216,20 +216,20 @@ impl Rbd {
         Ok(())
     }
 
-    pub(super) fn remove_directory(&self, directory: &Path) -> Result<(), DriverError> {
+    pub(super) fn remove_directory(&self, directory: &DiskPath) -> Result<(), DriverError> {
         let (prefix, path) =
-            (join(directory, ""), |image: &str| super::path(&self.ceph().spec(image)));
+            (directory.join(""), |image: &str| super::path(&self.ceph().spec(image)));
         let mut images = self.all_images()?;
         images.retain(|image| image.starts_with(image_name(&prefix)));
         for image in &images {
             // An image whose removal was interrupted cannot be opened.
             if self.watchers(image).is_ok_and(|watchers| !watchers.is_empty()) {
-                return Err(in_use_error(&path(image)));
+                return Err(in_use_error(path(image)));
             }
         }
         // Clones go before their parents, and a marker after its disk.
         let order = |image: &String| {
-            (super::marker::is_marker(image), std::cmp::Reverse(layer::split_path(&path(image)).1))
+            (super::marker::is_marker(image), std::cmp::Reverse(path(image).split_layer().1))
         };
         images.sort_by_key(order);
         images.iter().try_for_each(|image| self.remove_image(image))?;

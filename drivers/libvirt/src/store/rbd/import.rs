@@ -6,14 +6,11 @@ use std::io::ErrorKind as Io;
 use drivers::{DriverError, ErrorKind, pool::ceph};
 
 use super::{Rbd, image_name};
-use crate::{disk::layer::Disk, store::DiskStore};
-
-/// An original image, the disk that it becomes, and the most that it may have, MiB.
-pub(crate) type Import<'a> = (&'a str, Disk, u32);
+use crate::store::{DiskStore, Import};
 
 impl Rbd {
     /// Creates the missing disks. It changes nothing unless all originals can be imported.
-    pub(crate) fn import_disks(&self, imports: &[Import]) -> Result<(), DriverError> {
+    pub(super) fn import_missing(&self, imports: &[Import]) -> Result<(), DriverError> {
         let mut missing = Vec::new();
         for (original, disk, size_mib) in imports {
             if !self.exists(disk)? {

@@ -11,7 +11,7 @@ use domain::Fence;
 use drivers::{DriverError, ErrorKind};
 
 use super::{Rbd, image_name};
-use crate::{disk::layer::Disk, store::DiskStore};
+use crate::store::{DiskStore, disk::Disk};
 
 const SUFFIX: &str = "-marker";
 

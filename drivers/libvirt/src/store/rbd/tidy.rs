@@ -6,12 +6,15 @@ use domain::disk::Layer;
 use drivers::DriverError;
 
 use super::{LONG_TIMEOUT, Rbd, images::Child};
-use crate::{background::Recheck, disk::layer::Disk, store::DiskStore};
+use crate::{
+    background::Recheck,
+    store::{DiskStore, disk::Disk},
+};
 
 impl Rbd {
     /// Performs one step. `horizon` is the highest layer that existed when `kept` was read. A disk with a higher one
     /// has a newer owner, whose snapshots `kept` lacks.
-    pub(crate) fn tidy(
+    pub(super) fn remove_unused(
         &self,
         disk: &Disk,
         kept: &[Layer],

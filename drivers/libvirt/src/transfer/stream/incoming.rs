@@ -2,11 +2,7 @@
 
 use std::{os::unix::net::UnixStream, path::PathBuf, pin::pin};
 
-use domain::{
-    id::VmId,
-    instance::{EndReason, ObservedState},
-    vm::Firmware,
-};
+use domain::{id::VmId, instance::ObservedState, vm::Firmware};
 use drivers::{
     DriverError, LaunchSpec,
     stream::{Frame, Message, broken},
@@ -48,12 +44,12 @@ pub(super) async fn receive(
     let prepared = host.with_lock(vm, move |ctx| ctx.prepare_for_stream(&spec, &hardware)).await?;
     let pipe = prepared.saved.path.clone();
     let mut restoring = pin!(host.call(CallKind::Transfer, None, move |ctx| {
-        let restored = ctx.connect()?.restore_domain_flags(
+        let restored = ctx.libvirt().connect()?.restore_domain_flags(
             &pipe.to_string_lossy(),
             None,
             sys::VIR_DOMAIN_SAVE_PAUSED,
         );
-        restored.map_err(|error| ctx.failed(&error))
+        restored.map_err(|error| ctx.libvirt().failed(&error))
     }));
     let mut result = {
         let mut copying = pin!(copy(host, vm, prepared, link));
@@ -83,7 +79,7 @@ async fn copy(
     link: &mut Link,
 ) -> Result<(), DriverError> {
     let is_active = move |ctx: &CallContext| {
-        ctx.require_domain(vm)?.is_active().map_err(|error| ctx.failed(&error))
+        ctx.libvirt().require_domain(vm)?.is_active().map_err(|error| ctx.libvirt().failed(&error))
     };
     saved.write_headers(|| host.run_read_only(is_active)).await?;
     link.send(Message::Ready).await?;
@@ -113,7 +109,7 @@ async fn copy(
 
 impl CallContext {
     fn pipe_path(&self, vm: VmId) -> PathBuf {
-        self.directory(vm).join("stream")
+        self.files().directory(vm).join("stream")
     }
 
     fn prepare_for_stream(
@@ -121,14 +117,14 @@ impl CallContext {
         launch: &LaunchSpec,
         hardware: &Hardware,
     ) -> Result<Prepared, DriverError> {
-        let (vm, failed) = (launch.vm, |error| self.failed(&error));
-        if self.require_domain(vm)?.is_active().map_err(failed)? {
+        let (vm, failed) = (launch.vm, |error| self.libvirt().failed(&error));
+        if self.libvirt().require_domain(vm)?.is_active().map_err(failed)? {
             return Err(conflict("the VM has a guest at the target already"));
         }
-        let ids: Vec<_> = self.disks_by_id(launch)?.into_keys().collect();
+        let ids: Vec<_> = self.stores().disks_by_id(launch)?.into_keys().collect();
         let files = self.writable_disks(launch, &ids)?;
         let mut record = self.records.claim(vm, launch.fence)?;
-        self.create_network(launch, &mut record)?;
+        self.nics().create_network(launch, &mut record)?;
         let own = xml::domain(
             launch,
             &self.instance_files(launch, true)?,
@@ -136,10 +132,11 @@ impl CallContext {
             &self.virt_type,
         )?;
         self.rename_domain(launch)?;
-        let domain = self.connect()?.define_domain_xml(&hardware.apply(&own)?).map_err(failed)?;
+        let domain =
+            self.libvirt().connect()?.define_domain_xml(&hardware.apply(&own)?).map_err(failed)?;
         let mut definition = domain.xml_desc(sys::VIR_DOMAIN_XML_SECURE).map_err(failed)?;
         hardware.ensure_same(&Hardware::of(&definition, false)?)?;
-        self.install_restored_firmware(vm, &domain)?;
+        self.firmware().install_restored_firmware(vm, &domain)?;
         if launch.spec.firmware != Firmware::Bios {
             // libvirt 9.0 selects the firmware's files for a start, but not for a restore.
             domain.create_with_flags(sys::VIR_DOMAIN_START_PAUSED).map_err(failed)?;
@@ -153,14 +150,13 @@ impl CallContext {
         for source @ (file, kind) in files.values() {
             ensure_space_for(source)?;
             let opened =
-                Export::open_shared((file, *kind), Access::Write, &self.socket_directory());
+                Export::open_shared((file, *kind), Access::Write, &self.files().socket_directory());
             let (export, [connection]) = opened.map_err(io("the VM's disk"))?;
             exports.push(export);
             disks.push(connection.map_err(io("the VM's disk"))?);
         }
         let saved = SavedGuest::create(self.pipe_path(vm), &definition).map_err(broken)?;
-        (record.starts, record.generation) = (record.starts + 1, Some(launch.generation));
-        (record.ended, record.process, record.blank) = (Some(EndReason::Killed), None, false);
+        record.begin_stream(launch);
         self.records.write(vm, &record)?;
         Ok(Prepared { saved, exports, disks })
     }

@@ -39,7 +39,8 @@ pub(super) async fn send(
     let mut channels = Channels::connect(link, MEMORY, ours)?;
     let ((cancelled, keep_sending), to) = (oneshot::channel(), link.to.clone());
     let mut sending = pin!(host.call(CallKind::Transfer, None, move |ctx| {
-        Sending { domain: ctx.require_domain(vm)?, source, disks, to, cancelled }.run(theirs)
+        Sending { domain: ctx.libvirt().require_domain(vm)?, source, disks, to, cancelled }
+            .run(theirs)
     }));
     let mut arrival = pin!(async move {
         loop {
@@ -82,17 +83,20 @@ impl CallContext {
         {
             return Err(conflict("the guest is not running, or is busy"));
         }
-        let domain = self.require_domain(launch.vm)?;
+        let domain = self.libvirt().require_domain(launch.vm)?;
         let (graph, mut disks) = (BlockGraph::read(&domain)?, Vec::new());
-        for disk in self.disks_by_id(launch)?.values() {
-            let top = self.guest_top(&attached, disk)?.filter(|(top, _)| *top == source.since);
+        for disk in self.stores().disks_by_id(launch)?.values() {
+            let top = self
+                .live_disks()
+                .guest_top(&attached, disk)?
+                .filter(|(top, _)| *top == source.since);
             let written = top.and_then(|_| top_and_target(&attached, disk));
-            let node = written.and_then(|(layer, _)| graph.node_name(&disk.file(layer)));
+            let node = written.and_then(|(layer, _)| graph.node_name(&disk.path(layer)));
             disks.push(
                 node.ok_or_else(|| conflict("a disk has changed its layers since the checkpoint"))?,
             );
         }
-        let definition = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
+        let definition = domain.xml_desc(0).map_err(|error| self.libvirt().failed(&error))?;
         let hardware = Hardware::of(&definition, launch.spec.cpu == domain::vm::CPU_BASELINE)?;
         record.held = Some(HoldReason::Stream);
         self.records.write(launch.vm, &record)?;
@@ -102,7 +106,7 @@ impl CallContext {
     /// Ends a guest that has not run since it was sent.
     fn hand_over(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let mut record = self.records.claim(launch.vm, launch.fence)?;
-        let domain = self.require_domain(launch.vm)?;
+        let domain = self.libvirt().require_domain(launch.vm)?;
         if !qemu::is_sent_and_paused(&domain)? {
             return Err(conflict("the guest has resumed after it was sent"));
         }

@@ -17,7 +17,7 @@ use virt::domain::Domain;
 
 use super::conflict;
 use crate::{
-    host::CallContext,
+    context::LiveDisks,
     libvirt::block_graph::{pass_socket, qmp},
 };
 
@@ -179,7 +179,7 @@ impl Sending {
     }
 }
 
-impl CallContext {
+impl LiveDisks<'_> {
     /// Removes what an unfinished stream has left in QEMU, and resumes the guest. It can be repeated.
     pub(crate) fn undo_stream(&self, domain: &Domain) -> Result<(), DriverError> {
         let begun = Instant::now();

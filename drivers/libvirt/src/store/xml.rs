@@ -11,15 +11,18 @@ use drivers::{DriverError, ErrorKind, pool::ceph::CephPool};
 use serde::Serialize;
 
 use crate::{
+    context::Stores,
     disk::encryption,
-    host::CallContext,
-    store::{lvm, rbd},
+    store::{
+        path::{DiskPath, Kind},
+        rbd,
+    },
 };
 
 /// An encrypted layer below the top one, which libvirt would open without its key. Without fields: the chain's end.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename = "backingStore")]
-pub(super) struct Backing {
+pub(crate) struct Backing {
     #[serde(rename = "@type", skip_serializing_if = "Option::is_none")]
     kind: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -51,9 +54,9 @@ struct Encryption {
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Source {
     #[serde(skip)]
-    path: PathBuf,
+    path: DiskPath,
     #[serde(skip)]
-    pub(super) is_pooled: bool,
+    pub(crate) is_pooled: bool,
     /// The names of the encrypted layers below it.
     #[serde(skip)]
     below: Vec<OsString>,
@@ -107,7 +110,7 @@ struct Label {
 impl Source {
     /// A file on the host.
     pub(crate) fn local(file: PathBuf) -> Source {
-        Source { path: file.clone(), file: Some(file), ..Source::default() }
+        Source { path: file.clone().into(), file: Some(file), ..Source::default() }
     }
 
     /// A file in a pool. With `keeps_owner`, libvirt leaves its owner unchanged.
@@ -117,12 +120,17 @@ impl Source {
     }
 
     /// A logical volume. libvirt gives QEMU's user a node of its own for it.
-    pub(super) fn volume(link: PathBuf) -> Source {
-        Source { path: link.clone(), device: Some(link), is_pooled: true, ..Source::default() }
+    pub(crate) fn volume(link: PathBuf) -> Source {
+        Source {
+            path: link.clone().into(),
+            device: Some(link),
+            is_pooled: true,
+            ..Source::default()
+        }
     }
 
     /// `secret` is the id under which libvirt has the user's key, if Ceph needs one.
-    pub(super) fn rbd(path: PathBuf, ceph: &CephPool, secret: Option<PoolId>) -> Source {
+    pub(crate) fn rbd(path: DiskPath, ceph: &CephPool, secret: Option<PoolId>) -> Source {
         let auth = |id: PoolId| Auth {
             user: ceph.user.clone(),
             secret: Secret { kind: "ceph", id: id.to_string() },
@@ -139,7 +147,7 @@ impl Source {
     }
 
     /// The encrypted layers below it, if they are in the directory of `top`.
-    pub(super) fn backing(&self, top: &Path) -> Option<Backing> {
+    pub(crate) fn backing(&self, top: &Path) -> Option<Backing> {
         self.below.iter().rev().fold(None, |backing, name| {
             let below = |path: &Option<PathBuf>| path.as_ref().map(|_| top.with_file_name(name));
             let source =
@@ -158,16 +166,16 @@ impl Source {
     }
 
     /// Whether it is that of an empty CD drive.
-    pub(super) fn is_empty(&self) -> bool {
-        self.path.as_os_str().is_empty()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.path == DiskPath::default()
     }
 
-    pub(crate) const fn path(&self) -> &PathBuf {
+    pub(crate) const fn path(&self) -> &DiskPath {
         &self.path
     }
 
     /// Only a plain RBD image is raw.
-    pub(super) const fn format(&self) -> &'static str {
+    pub(crate) const fn format(&self) -> &'static str {
         if self.image.is_none() || self.encryption.is_some() { "qcow2" } else { "raw" }
     }
 
@@ -181,26 +189,32 @@ impl Source {
     }
 }
 
-impl CallContext {
+impl Stores<'_> {
     /// Builds the `<source>` element for a file or an image, and gives libvirt the keys that it needs.
-    pub(crate) fn source(&self, path: PathBuf) -> Result<Source, DriverError> {
-        let (mut source, key) = if rbd::is_rbd(&path) {
-            let (store, secret) = (self.rbd(&path)?, self.define_secret(&path)?);
-            (Source::rbd(path.clone(), store.ceph(), secret), store.key_at(&path)?)
-        } else {
-            let key = if encryption::is_layer(&path) { encryption::key_of(&path)? } else { None };
-            match self.is_pooled(&path) {
-                true if lvm::is_lvm(&path) => (Source::volume(path), key),
-                true => (Source::pooled(path, self.qemu_user()?.is_some()), key),
-                false => (Source::local(path), key),
+    pub(crate) fn source(&self, path: DiskPath) -> Result<Source, DriverError> {
+        let layer_key = |file: &Path| {
+            if encryption::is_layer(file) { encryption::key_of(file) } else { Ok(None) }
+        };
+        let (mut source, key) = match &path.0 {
+            Kind::File(file) if self.files.is_pooled(&path) => (
+                Source::pooled(file.clone(), self.libvirt.qemu_user()?.is_some()),
+                layer_key(file)?,
+            ),
+            Kind::File(file) => (Source::local(file.clone()), layer_key(file)?),
+            Kind::Lvm(link) => (Source::volume(link.clone()), layer_key(link)?),
+            Kind::Rbd(_) => {
+                let store = self.rbd(&path)?;
+                let secret = self.define_secret(&path)?;
+                (Source::rbd(path.clone(), store.ceph(), secret), store.key_at(&path)?)
             }
         };
+
         let Some(key) = key else { return Ok(source) };
-        self.define_key(key)?;
+        self.libvirt.define_key(key)?;
         let secret = Secret { kind: "passphrase", id: key.to_string() };
         source.encryption = Some(Encryption { format: "luks", secret });
-        if source.image.is_none() {
-            let below = encryption::layers_below(&source.path)?;
+        if let Some(top) = path.as_path() {
+            let below = encryption::layers_below(top)?;
             source.below = below.iter().filter_map(|it| it.file_name()).map(Into::into).collect();
         }
         Ok(source)
@@ -208,7 +222,7 @@ impl CallContext {
 
     /// Stores the Ceph user's key in libvirt under the pool's id, which is the same on a migration's target. libvirt
     /// keeps it only in memory, and never returns it. Returns `None` if the host has no key.
-    fn define_secret(&self, image: &Path) -> Result<Option<PoolId>, DriverError> {
+    fn define_secret(&self, image: &DiskPath) -> Result<Option<PoolId>, DriverError> {
         let Some((name, key)) = self.pools.name_of(image).zip(self.rbd(image)?.user_key()?) else {
             return Ok(None);
         };
@@ -224,9 +238,12 @@ impl CallContext {
             "<secret ephemeral='yes' private='yes'><uuid>{id}</uuid>\
              <usage type='ceph'><name>novacron-{id}</name></usage></secret>"
         );
-        let stored =
-            self.connect()?.define_secret_xml(&xml, 0).and_then(|secret| secret.set_value(&key, 0));
-        stored.map_err(|error| failed(&self.failed(&error).message))?;
+        let stored = self
+            .libvirt
+            .connect()?
+            .define_secret_xml(&xml, 0)
+            .and_then(|secret| secret.set_value(&key, 0));
+        stored.map_err(|error| failed(&self.libvirt.failed(&error).message))?;
         Ok(Some(id))
     }
 }
