@@ -16,7 +16,7 @@ use domain::Fence;
 use drivers::{DriverError, ErrorKind};
 
 use super::medium::Medium;
-use crate::{disk::layer::LayeredDisk, libvirt::error::io, store::disk::Disk};
+use crate::{disk::layer::LayeredDisk, libvirt::error::io};
 
 pub(super) const BEHIND: &str = "behind";
 
@@ -102,8 +102,8 @@ mod tests {
     fn copy_becomes_current_when_its_owner_clears_the_marker() {
         let files = &crate::store::medium::Files::default();
         let directory = tempfile::tempdir().unwrap();
-        let copy = Disk::from_first_file(directory.path().join("7/root.qcow2"));
-        let other = Disk::from_first_file(directory.path().join("7/root-2.qcow2"));
+        let copy = LayeredDisk::from_first_file(directory.path().join("7/root.qcow2"));
+        let other = LayeredDisk::from_first_file(directory.path().join("7/root-2.qcow2"));
         assert!(!is_current(files, &copy, fence(1)).unwrap(), "there is none");
         mark_behind(files, &copy, fence(1)).unwrap();
         std::fs::write(&copy.first, "").unwrap();
