@@ -140,7 +140,7 @@ pub struct AlertReceiver {
     /// Alerts below this severity are not sent.
     pub min_severity: Severity,
     /// Why it did not accept this node's last notification. Shared by all copies; initially `None`.
-    pub failure: Arc<std::sync::Mutex<Option<String>>>,
+    pub failure: Arc<parking_lot::Mutex<Option<String>>>,
 }
 
 /// The format of notifications.

@@ -6,7 +6,7 @@ use std::{
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -20,6 +20,7 @@ use domain::{
     setting::Key,
 };
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 use raft_store::Store;
 use sha2::Digest as _;
 use tokio::io::AsyncWriteExt;
@@ -190,7 +191,7 @@ impl ImageFiles {
     }
 
     fn fetch_lock(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
-        let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut locks = self.locks.lock();
         locks.entry(file).or_default().clone()
     }
 

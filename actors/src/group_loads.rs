@@ -3,17 +3,14 @@
 //! The leader collects each node's measurements and sends the resulting demands back. So every node has the history
 //! for when it leads, and can explain a group's count.
 
-use std::{
-    collections::BTreeMap,
-    io,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, io, sync::Arc};
 
 use domain::{
     State,
     id::{HostId, NodeId, VmGroupId, VmId},
     vm_group::VmGroup,
 };
+use parking_lot::{Mutex, MutexGuard};
 use planner::{
     forecast::{self, STEP_S},
     vm_group::{self, Demand, Explanation, LOAD_TTL_S, Measurement},
@@ -109,10 +106,6 @@ impl Reading {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl GroupLoads {
     /// Creates the loads of the store's node, and begins to respond to the leader.
     #[must_use]
@@ -133,7 +126,7 @@ impl GroupLoads {
     /// Stores a posted load in memory. The caller has checked the group and the range.
     #[expect(clippy::cast_possible_truncation, reason = "seven digits suffice for a count")]
     pub fn post(&self, group: VmGroupId, load: f64) {
-        let (mut posts, load) = (lock(&self.posts), load as f32);
+        let (mut posts, load) = (self.posts.lock(), load as f32);
         let peak = posts.get(&group).and_then(|post| post.peak).map_or(load, |peak| peak.max(load));
         posts.insert(group, Post { wall_ms: wall_ms(), load, peak: Some(peak) });
     }
@@ -197,17 +190,17 @@ impl GroupLoads {
 
     /// Returns the last demand from any leader, however old.
     pub(crate) fn last_demand(&self, group: VmGroupId) -> Option<Demand> {
-        lock(&self.demands).1.get(&group).cloned()
+        self.demands.lock().1.get(&group).cloned()
     }
 
     fn recent_demand(&self, group: &VmGroup) -> Option<Demand> {
-        let (received_ms, demands) = &*lock(&self.demands);
+        let (received_ms, demands) = &*self.demands.lock();
         let is_recent = received_ms.abs_diff(wall_ms()) <= DEMAND_TTL_MS;
         demands.get(&group.id).filter(|demand| is_recent && demand.applies_to(group)).cloned()
     }
 
     pub(crate) fn readings(&self) -> MutexGuard<'_, Readings> {
-        lock(&self.readings)
+        self.readings.lock()
     }
 
     pub(crate) fn respond(&self, state: &State, request: Request) -> Measurements {
@@ -222,7 +215,7 @@ impl GroupLoads {
                     let vms = state.serving_members(*id).count() as f32;
                     self.monitor.record_group(*id, at_s, GroupSample { load, peak, vms });
                 }
-                *lock(&self.demands) = (wall_ms(), demands);
+                *self.demands.lock() = (wall_ms(), demands);
             }
             // These are not about groups; see `serve`.
             Request::HostLoads | Request::Peaks { .. } => {}
@@ -231,7 +224,7 @@ impl GroupLoads {
     }
 
     fn measure_posts(&self, measurements: &mut Measurements) {
-        let (mut posts, now_ms) = (lock(&self.posts), wall_ms());
+        let (mut posts, now_ms) = (self.posts.lock(), wall_ms());
         posts.retain(|_, post| post.wall_ms.abs_diff(now_ms) <= LOAD_TTL_S * 1_000);
         for (id, post) in posts.iter_mut() {
             let measurement = measurements.entry(*id).or_default();

@@ -19,16 +19,14 @@ use std::{
     io,
     ops::Bound,
     path::{Path, PathBuf},
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
 };
 
 use domain::{
     host::Capacity,
     id::{HostId, PoolId, VmGroupId, VmId},
 };
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{
     context::wall_ms,
@@ -226,7 +224,7 @@ impl Monitor {
     }
 
     fn buffers(&self) -> MutexGuard<'_, Buffers> {
-        self.buffers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.buffers.lock()
     }
 
     /// Writes the next batch of files, and returns the number written before any failure.

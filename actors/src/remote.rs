@@ -1,10 +1,6 @@
 //! Talks to other clusters, for remote migrations and standbys.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use cloud::{PeerCluster, PeerError, PeerVm};
 use domain::{
@@ -17,6 +13,7 @@ use domain::{
     vm::Vm,
 };
 use newtype_uuid::GenericUuid;
+use parking_lot::Mutex;
 use raft_store::Store;
 
 use crate::context::Clouds;
@@ -52,8 +49,7 @@ impl Peers {
         let provider = state.providers.get(&id);
         let provider =
             provider.ok_or_else(|| PeerError::Refused("its provider was deleted".to_owned()))?;
-        let (key, open) =
-            ((id, project.clone()), || self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (key, open) = ((id, project.clone()), || self.0.lock());
         let known = open().get(&key).cloned();
         if let Some((_, peer)) = known.filter(|(row, _)| row.has_same_access(provider)) {
             return Ok(peer);

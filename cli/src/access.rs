@@ -14,6 +14,7 @@ use std::{
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use client::{Client, Options};
+use plumbing::{Durability, Replacement};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
@@ -235,9 +236,8 @@ impl AccessOptions {
         let path = self.path()?;
         let access = Access { bearer: bearer.to_owned(), project, ..self.read()? };
         // Only the owner can read the new file, even if others could read the one without a credential.
-        let temporary =
-            temporary(&path, &access).and_then(|temp_file| Ok(temp_file.persist(&path)?));
-        temporary.with_context(|| format!("cannot write {}", path.display()))?;
+        replace(&path, &access, None)
+            .with_context(|| format!("cannot write {}", path.display()))?;
         Ok(())
     }
 
@@ -278,23 +278,22 @@ fn update_endpoints(file: &Path, access: Access, nodes: Vec<String>) -> Result<(
 fn rewrite(file: &Path, access: &Access) -> Result<()> {
     // Replace the target of a symbolic link, not the link.
     let file = &std::fs::canonicalize(file).unwrap_or_else(|_| file.to_owned());
-    let temp_file = temporary(file, access)?;
-    // Keep the file's owner, group and mode.
-    if let Ok(old) = std::fs::metadata(file) {
-        std::os::unix::fs::fchown(temp_file.as_file(), Some(old.uid()), Some(old.gid()))?;
-        temp_file.as_file().set_permissions(old.permissions())?;
-    }
-    temp_file.persist(file)?;
-    Ok(())
+    replace(file, access, std::fs::metadata(file).ok())
 }
 
-/// Writes and syncs a temporary file that can be renamed to `file`.
-fn temporary(file: &Path, access: &Access) -> Result<NamedTempFile> {
-    let mut temp_file =
-        NamedTempFile::new_in(file.parent().context("the path has no parent directory")?)?;
-    temp_file.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
-    temp_file.as_file().sync_all()?;
-    Ok(temp_file)
+/// Writes an access file with the owner, group and mode of `old`, or else with mode 0600.
+fn replace(path: &Path, access: &Access, old: Option<std::fs::Metadata>) -> Result<()> {
+    let text = serde_json::to_string_pretty(access)?;
+    let replacement = Replacement::new(path, Durability::Content).concurrent().mode(0o600);
+
+    let written = replacement.write_with(|file| {
+        if let Some(old) = old {
+            std::os::unix::fs::fchown(&*file, Some(old.uid()), Some(old.gid()))?;
+            file.set_permissions(old.permissions())?;
+        }
+        file.write_all(text.as_bytes())
+    });
+    written.map_err(|error| error.source.into())
 }
 
 /// Returns the directory of contexts.

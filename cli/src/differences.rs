@@ -1,9 +1,8 @@
 //! The changes made by a `set` or an `update`. The object is read before and after the change, so the lines show what the
 //! cluster has stored, not what the command has sent.
 
-use std::sync::{MutexGuard, PoisonError};
-
 use domain::rental::{format_micros, format_per_hour};
+use parking_lot::MutexGuard;
 use provision::{Attribute, Kind, Role, Shape, Source, Values, get};
 use serde::Serialize;
 use serde_json::Value;
@@ -105,7 +104,7 @@ impl Session {
     }
 
     fn tracked(&self) -> MutexGuard<'_, Option<Tracked>> {
-        self.tracked.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tracked.lock()
     }
 }
 

@@ -1,13 +1,11 @@
 //! `--everywhere`: runs a list command in all contexts at once, and prints one list.
 
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use anyhow::{Error, Result};
 use clap::{Arg, ArgAction, ArgMatches, Args, FromArgMatches};
 use futures_util::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 
 use crate::{
@@ -94,7 +92,7 @@ pub(crate) struct Collector(Arc<Mutex<Listing>>);
 
 impl Collector {
     pub(crate) fn listing(&self) -> MutexGuard<'_, Listing> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -46,15 +46,12 @@ pub use usage::parse;
 
 pub(crate) use rpc::{all_pages, call, change};
 
-use std::{
-    collections::BTreeSet,
-    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::OnceLock, time::Duration};
 
 use anyhow::Result;
 use clap::Args;
 use client::Client;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 
 use confirm::Confirm;
@@ -253,7 +250,7 @@ impl Session {
     }
 
     fn results(&self) -> MutexGuard<'_, Vec<Value>> {
-        self.results.lock().unwrap_or_else(PoisonError::into_inner)
+        self.results.lock()
     }
 }
 

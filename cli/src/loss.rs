@@ -1,8 +1,6 @@
 //! Prints the losses and warnings of a change, each once. The cluster finds them; on a terminal, losses are asked about
 //! first.
 
-use std::sync::PoisonError;
-
 use anyhow::Result;
 use client::v1;
 
@@ -42,7 +40,7 @@ impl Session {
 
     /// Prints the new ones of `lines`, which are projects with messages. Returns whether there was any.
     fn warn_once(&self, mut lines: Vec<(&String, &String)>, more: u32, noun: &str) -> bool {
-        let mut known = self.known_losses.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known_losses.lock();
         lines.retain(|&(project, message)| known.insert((project.clone(), message.clone())));
 
         let own_project = self.chosen_project.get().map_or(self.project(), String::as_str);

@@ -1,14 +1,11 @@
 //! Waits for operations and transfers, and shows their progress.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::Result;
 use client::{Error, v1};
 use indicatif::{ProgressBar, ProgressStyle};
+use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -48,7 +45,7 @@ pub(crate) struct PendingOperations(Mutex<BTreeMap<String, String>>);
 
 impl PendingOperations {
     fn lines(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Records an operation that would outlive this command. `line` describes it, and how to follow or cancel it.

@@ -3,12 +3,13 @@
 use std::{
     collections::HashMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
 };
 
 use futures_util::stream;
+use parking_lot::Mutex;
 use prost::Message;
 use proto::v1::{
     self, changes_client::ChangesClient, make_changes_request::Change,
@@ -90,7 +91,7 @@ impl ChangeStream {
     }
 
     fn open(&self) -> OpenStream {
-        let mut open = lock(&self.open);
+        let mut open = self.open.lock();
         if let Some(open) = open.as_ref().filter(|open| !open.sender.is_closed()) {
             return open.clone();
         }
@@ -110,7 +111,7 @@ impl ChangeStream {
                 Ok(responses) => receive_responses(responses.into_inner(), &pending).await,
                 Err(refused) => refused,
             };
-            for (_, reply) in lock(&pending).take().into_iter().flatten() {
+            for (_, reply) in pending.lock().take().into_iter().flatten() {
                 let _ = reply.send(Err(ended.clone()));
             }
         });
@@ -119,7 +120,7 @@ impl ChangeStream {
 
     /// Switches to the next node, unless another caller already has.
     fn switch_node(&self, node_index: usize) {
-        let mut open = lock(&self.open);
+        let mut open = self.open.lock();
         if open.as_ref().is_some_and(|open| open.node_index == node_index) {
             *open = None;
             self.client.nodes.switch_to_next(node_index);
@@ -139,7 +140,7 @@ impl OpenStream {
         }
         let permit = self.sender.reserve().await.map_err(|_| broken())?;
         let (reply, answer) = oneshot::channel();
-        lock(&self.pending).as_mut().ok_or_else(broken)?.insert(id, reply);
+        self.pending.lock().as_mut().ok_or_else(broken)?.insert(id, reply);
         permit.send(request);
         answer.await.unwrap_or_else(|_| Err(broken()))
     }
@@ -157,14 +158,10 @@ async fn receive_responses(
             // After any stream error, the outcome of pending changes is unknown.
             Err(status) => return Status::unavailable(status.message().to_owned()),
         };
-        let reply = lock(pending).as_mut().and_then(|pending| pending.remove(&id));
+        let reply = pending.lock().as_mut().and_then(|pending| pending.remove(&id));
         if let (Some(reply), Some(answer)) = (reply, answer) {
             // The caller may have stopped waiting.
             let _ = reply.send(Ok(answer));
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

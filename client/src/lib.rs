@@ -22,12 +22,10 @@ pub use tonic::Code;
 pub use upload::Upload;
 pub use watch::Watch;
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tonic::{
     Request, Response, Status,
@@ -197,14 +195,14 @@ impl Client {
 
     /// Records a revision from a response.
     pub fn record_revision(&self, revision: u64) {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         if revision >= seen.revision {
             *seen = SeenRevision { revision, at: Some(Instant::now()) };
         }
     }
 
     fn recent_revision(&self) -> Option<u64> {
-        let seen = *self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = *self.seen.lock();
         seen.at.is_some_and(|at| at.elapsed() < SEEN_AGE_MAX).then_some(seen.revision)
     }
 

@@ -2,12 +2,13 @@
 
 use std::{
     sync::{
-        Arc, PoisonError, RwLock,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::RwLock;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 
 use crate::{Error, invalid_option};
@@ -51,7 +52,7 @@ impl Nodes {
 
     /// The same nodes, over new connections.
     pub(crate) fn with_own_connections(&self) -> Result<Nodes, Error> {
-        let known = self.all.read().unwrap_or_else(PoisonError::into_inner);
+        let known = self.all.read();
         let all = known.iter().map(|known| node(&known.address, &self.tls));
         Ok(Nodes {
             ca_pem: self.ca_pem.clone(),
@@ -62,12 +63,12 @@ impl Nodes {
     }
 
     pub(crate) fn count(&self) -> usize {
-        self.all.read().unwrap_or_else(PoisonError::into_inner).len()
+        self.all.read().len()
     }
 
     /// Returns the node at this index, wrapping around.
     pub(crate) fn get(&self, index: usize) -> Node {
-        let all = self.all.read().unwrap_or_else(PoisonError::into_inner);
+        let all = self.all.read();
         all[index % all.len()].clone()
     }
 
@@ -88,7 +89,7 @@ impl Nodes {
 
     /// Adds unknown nodes. Invalid addresses are skipped: they come from the cluster, so the caller cannot fix them.
     pub(crate) fn learn(&self, addresses: &[String]) {
-        let mut all = self.all.write().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.all.write();
         for address in addresses {
             if all.len() < NODES_MAX && all.iter().all(|node| *node.address != **address) {
                 all.extend(node(address, &self.tls));

@@ -2,12 +2,12 @@
 //! that another host does not mistake the disks for its own leftovers.
 
 use std::{
-    fs::File,
-    io::{Error, ErrorKind, Result, Write},
+    io::{Error, ErrorKind, Result},
     path::Path,
 };
 
 use domain::id::{ClusterId, HostId, VmId};
+use plumbing::{Durability, Replacement};
 use serde::{Deserialize, Serialize};
 
 const OWNER_FILE: &str = "owner.json";
@@ -54,12 +54,7 @@ pub fn read(directory: &Path) -> Result<Ownership> {
 /// If `owner.json` cannot be written.
 pub fn write(directory: &Path, owner: &Owner) -> Result<()> {
     let path = directory.join(OWNER_FILE);
-    let temporary = path.with_extension("tmp");
-    let mut file = File::create(&temporary)?;
-    file.write_all(&serde_json::to_vec(owner)?)?;
-    file.sync_all()?;
-    std::fs::rename(&temporary, &path)?;
-    File::open(directory)?.sync_all()
+    Replacement::new(&path, Durability::Full).write(&serde_json::to_vec(owner)?)
 }
 
 /// An instance to remove while its disks are kept as orphaned disks.

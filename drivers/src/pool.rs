@@ -7,14 +7,16 @@ pub mod lvm;
 use std::{
     fmt,
     io::{Error, ErrorKind, Result, Write},
+    os::unix::process::ExitStatusExt,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    process::{Command, ExitStatus, Output, Stdio},
     str::FromStr,
     time::Duration,
 };
 
 use domain::id::{PoolId, VmId, VolumeId};
 use newtype_uuid::GenericUuid;
+pub use plumbing::with_deadline;
 
 use ceph::CephPool;
 use lvm::VolumeGroup;
@@ -96,12 +98,32 @@ fn is_name(text: &str) -> bool {
         && text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it))
 }
 
-/// A command that is killed after a time, even if this process has died.
-#[must_use]
-pub fn with_deadline(program: &str, timeout: Duration) -> Command {
-    let mut command = Command::new("timeout");
-    command.args(["--signal=KILL", &timeout.as_secs().to_string(), program]).stdin(Stdio::null());
-    command
+/// Runs a command from [`with_deadline`].
+fn output(command: &mut Command, timeout: Duration) -> Result<Output> {
+    timeout_as_kill(plumbing::run(command, timeout))
+}
+
+/// Like [`output`], but waits for a program that outlives its kill. The caller's lock must outlast the last write.
+fn output_under_lock(command: &mut Command, timeout: Duration) -> Result<Output> {
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut running = plumbing::Running::start(command, timeout)?;
+    let ended = running.wait();
+    running.kill_and_wait();
+
+    timeout_as_kill(ended)
+}
+
+/// Reports a timeout as a killed program, as it appears when `timeout` is quicker than this process.
+fn timeout_as_kill(ended: Result<Output>) -> Result<Output> {
+    const SIGKILL: i32 = 9;
+    match ended {
+        Err(error) if error.kind() == ErrorKind::TimedOut => Ok(Output {
+            status: ExitStatus::from_raw(SIGKILL),
+            stdout: Vec::new(),
+            stderr: Vec::new(),
+        }),
+        ended => ended,
+    }
 }
 
 /// Makes a directory a pool and returns its id. An existing pool keeps its id.

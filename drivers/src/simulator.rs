@@ -34,7 +34,7 @@ use std::{
     collections::BTreeMap,
     io,
     path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -46,6 +46,7 @@ use domain::{
     name::Name,
 };
 use newtype_uuid::GenericUuid;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::net::TcpListener;
 
 use crate::{DriverError, ErrorKind};
@@ -188,7 +189,7 @@ impl Simulator {
 
     /// Ends the guests if the guard's deadline has passed, as a real guard does on its own.
     pub fn check_deadline(&self) {
-        lock(&self.shared.state).enforce_deadline();
+        self.shared.state.lock().enforce_deadline();
     }
 
     /// Checks that a guest may begin to run under this lease.
@@ -196,20 +197,20 @@ impl Simulator {
     /// # Errors
     /// If the host's guard refuses.
     pub fn check_guard_allows(&self, lease: Fence) -> Result<(), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         state.check_guard_allows(lease)
     }
 
     /// The failures that are planned; see [`Faults`].
     pub fn faults(&self) -> MutexGuard<'_, Faults> {
-        lock(&self.faults)
+        self.faults.lock()
     }
 
     /// Changes a guest's state without a call, as a crash or a shutdown from inside does.
     pub fn force_state(&self, vm: VmId, observed: ObservedState) {
         {
-            let mut state = lock(&self.shared.state);
+            let mut state = self.shared.state.lock();
             if let Some(domain) = state.domains.get_mut(&vm) {
                 domain.state = observed;
             }
@@ -220,7 +221,7 @@ impl Simulator {
 
     /// Crashes all running guests and returns their number.
     pub fn crash_all(&self) -> usize {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         let runs = |domain: &&Domain| domain.is_executing();
         let crashed = state.domains.iter().filter(|(_, domain)| runs(domain)).map(|(vm, _)| *vm);
@@ -255,7 +256,7 @@ impl Simulator {
             {
                 return Err(DriverError::new(kind, format!("injected into {call:?}")));
             }
-            let mut state = lock(&shared.state);
+            let mut state = shared.state.lock();
             // Claim before checking the deadline: writing the fence to disk may be slow.
             state.claim(vm, fence)?;
             state.enforce_deadline();
@@ -277,7 +278,7 @@ impl Simulator {
     }
 
     fn latency_ms(&self) -> u64 {
-        let mut random = lock(&self.random);
+        let mut random = self.random.lock();
         let Options { latency_ms_min, latency_ms_max, slow_per_mille, .. } = self.options;
         let is_slow = slow_per_mille > 0 && random.between(0, 999) < slow_per_mille;
         let (min, max) = if is_slow { SLOW_MS } else { (latency_ms_min, latency_ms_max) };
@@ -289,16 +290,10 @@ impl Simulator {
     fn random_fault(&self) -> Option<ErrorKind> {
         const KINDS: [ErrorKind; 4] =
             [ErrorKind::Transient, ErrorKind::Throttled, ErrorKind::Conflict, ErrorKind::Ambiguous];
-        let mut random = lock(&self.random);
+        let mut random = self.random.lock();
         let fails = random.between(0, 999) < self.options.failures_per_mille;
         fails.then(|| KINDS[usize::try_from(random.between(0, 3)).unwrap_or(0)])
     }
-}
-
-/// Locks a mutex and ignores poisoning. A panic in another thread leaves the host's state consistent, because effects
-/// are single assignments.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn conflict(observed: ObservedState, verb: &str) -> DriverError {

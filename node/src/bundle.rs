@@ -118,21 +118,23 @@ fn machine_info() -> String {
 async fn read_journal() -> String {
     /// On a broken disk, `journalctl` may hang.
     const TIMEOUT: Duration = Duration::from_secs(30);
-    let command = tokio::process::Command::new("journalctl")
+    let mut command = tokio::process::Command::new("journalctl");
+    command
         .args(["--no-pager", "--output=short-iso-precise", "--lines", JOURNAL_LINES])
         .args(["--unit=novacron.service", "--unit=novacron-guard@*.service"])
-        .arg("--unit=novacron-net.service")
-        .kill_on_drop(true)
-        .output();
-    match tokio::time::timeout(TIMEOUT, command).await {
-        Ok(Ok(output)) if output.status.success() => {
+        .arg("--unit=novacron-net.service");
+
+    match plumbing::run_async(&mut command, TIMEOUT).await {
+        Ok(output) if output.status.success() => {
             String::from_utf8_lossy(&output.stdout).into_owned()
         }
-        Ok(Ok(output)) => format!("# journalctl: {}\n", String::from_utf8_lossy(&output.stderr)),
-        Ok(Err(error)) => {
+        Ok(output) => format!("# journalctl: {}\n", String::from_utf8_lossy(&output.stderr)),
+        Err(error) if error.kind() == std::io::ErrorKind::TimedOut => {
+            format!("# journalctl did not finish within {TIMEOUT:?}\n")
+        }
+        Err(error) => {
             format!("# journalctl: {error}; attach the node's standard error instead\n")
         }
-        Err(_) => format!("# journalctl did not finish within {TIMEOUT:?}\n"),
     }
 }
 

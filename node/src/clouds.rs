@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -17,6 +17,7 @@ use domain::{
 };
 use drivers::{Driver, DriverError, ErrorKind, InstrumentedDriver};
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 
 use crate::{files::IdentityFiles, sealing::Sealer};
 
@@ -94,7 +95,7 @@ impl Clouds {
         provider: &Provider,
         name: &str,
     ) -> Result<Arc<RentedRegion>, String> {
-        let mut regions = self.regions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut regions = self.regions.lock();
         regions.retain(|(provider, _), _| state.providers.contains_key(provider));
         let key = (provider.id, name.to_owned());
         let cached = regions.get(&key).filter(|it| it.provider.has_same_access(provider));

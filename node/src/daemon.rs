@@ -81,7 +81,7 @@ pub struct Daemon {
     links: Arc<PeerLinks>,
     stop: watch::Sender<bool>,
     api_task: JoinHandle<()>,
-    upkeep_tasks: std::sync::Mutex<JoinSet<()>>,
+    upkeep_tasks: parking_lot::Mutex<JoinSet<()>>,
     recorder: Arc<Recorder>,
 }
 
@@ -266,7 +266,7 @@ impl Daemon {
 
     /// Stops the actors and the tasks of the upkeep.
     async fn stop_actors(&self) {
-        self.upkeep_tasks.lock().unwrap_or_else(std::sync::PoisonError::into_inner).abort_all();
+        self.upkeep_tasks.lock().abort_all();
         self.actors.stop().await;
     }
 

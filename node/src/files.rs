@@ -5,7 +5,7 @@
 
 use std::{
     io::Write,
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -16,6 +16,7 @@ use domain::{
     id::{ClusterId, NodeId, StoreId},
     name::Name,
 };
+use plumbing::{Durability, Replacement};
 use raft_store::identity::{self, CertAuthority, Identity, Subject};
 use serde::{Deserialize, Serialize};
 
@@ -270,23 +271,13 @@ pub(crate) fn make_directory(path: &Path) -> Result<()> {
 
 /// Writes a file with mode 0600, atomically and durably.
 pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
-    let temporary = path.with_extension("tmp");
-    let written = std::fs::OpenOptions::new()
-        .create(true)
-        .truncate(true)
-        .write(true)
+    Replacement::new(path, Durability::Full)
         .mode(0o600)
-        .open(&temporary)
-        .and_then(|mut file| {
-            file.write_all(text.as_bytes())?;
-            file.sync_all()
-        });
-    written.with_context(|| format!("cannot write {}", temporary.display()))?;
-    std::fs::rename(&temporary, path)
-        .with_context(|| format!("cannot write {}", path.display()))?;
-    let directory = parent_of(path);
-    std::fs::File::open(directory)?.sync_all()?;
-    Ok(())
+        .write_with(|file| file.write_all(text.as_bytes()))
+        .map_err(|error| {
+            anyhow::Error::new(error.source)
+                .context(format!("cannot write {}", error.path.display()))
+        })
 }
 
 #[cfg(test)]

@@ -1,8 +1,9 @@
 //! The cluster's CA on one node, and its successor during a rotation. [`domain::authority`] has the steps.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use domain::authority::Step;
+use parking_lot::{Mutex, MutexGuard};
 use raft_store::identity::CertAuthority;
 
 /// The CAs at one moment.
@@ -57,7 +58,7 @@ impl From<CertAuthority> for Keyring {
 
 impl Keyring {
     fn lock(&self) -> MutexGuard<'_, Shared> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// The CAs now.

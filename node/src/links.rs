@@ -1,12 +1,10 @@
 //! Migration of simulated guests between nodes, over the nodes' peer connections.
 
-use std::{
-    fmt, io,
-    sync::{Mutex, PoisonError},
-};
+use std::{fmt, io};
 
 use domain::id::BootId;
 use drivers::simulator::{ByteStream, PeerConnector, receive_guest};
+use parking_lot::Mutex;
 use raft_store::Store;
 
 /// Connects to the simulated hosts of other nodes, while this node runs.
@@ -42,14 +40,14 @@ impl PeerLinks {
     }
 
     fn set(&self, store: Option<Store>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = store;
+        *self.0.lock() = store;
     }
 }
 
 #[tonic::async_trait]
 impl PeerConnector for PeerLinks {
     async fn connect(&self, boot: BootId) -> io::Result<Option<Box<dyn ByteStream>>> {
-        let store = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let store = self.0.lock().clone();
         let store = store.ok_or_else(|| io::Error::other("this node is not running"))?;
         let view = store.view();
         let host = view.state.hosts.values().find(|host| host.boot() == Some(boot));

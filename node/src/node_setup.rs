@@ -26,6 +26,7 @@ use domain::{
     state::NewEpoch,
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
+use plumbing::{Durability, Replacement};
 use raft_store::{
     Founder, Options, Store, Timing, WalOptions,
     identity::{self, CertAuthority, Identity, Subject},
@@ -143,14 +144,15 @@ fn copy_images(state: &State, source: &Path, data: &Path) -> Result<()> {
         let (from, to) =
             (source.join(file.sha256.to_string()), target.join(file.sha256.to_string()));
         if from.exists() && !to.exists() {
-            // The node removes files with this extension when it starts.
-            let partial = to.with_extension("tmp");
-            std::fs::copy(&from, &partial)
-                .and_then(|_| std::fs::File::open(&partial)?.sync_all())
-                .and_then(|()| std::fs::rename(&partial, &to))
-                .with_context(|| {
-                    format!("cannot copy {} to {}", from.display(), target.display())
-                })?;
+            // The node removes a leftover temporary file when it starts.
+            let copied = Replacement::new(&to, Durability::Content).write_with(|copy| {
+                let mut original = std::fs::File::open(&from)?;
+                copy.set_permissions(original.metadata()?.permissions())?;
+                std::io::copy(&mut original, copy).map(drop)
+            });
+            copied.map_err(std::io::Error::from).with_context(|| {
+                format!("cannot copy {} to {}", from.display(), target.display())
+            })?;
         }
     }
     Ok(std::fs::File::open(&target)?.sync_all()?)

@@ -3,12 +3,10 @@
 //! The first connection trusts nothing: it records the presented certificates and is closed. The one that has the
 //! token's hash is the authority. All later connections verify normally against it.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use domain::id::{ClusterId, Digest};
+use parking_lot::Mutex;
 use rustls::{
     DigitallySignedStruct, Error as TlsError, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
@@ -58,8 +56,7 @@ pub async fn fetch_authority(address: &str, pin: Digest) -> Result<(String, Clus
         Ok(Err(error)) => return Err(unreachable(&error)),
         Err(_) => return Err(PinError::Unreachable(format!("no response within {TIMEOUT:?}"))),
     }
-    let chain =
-        std::mem::take(&mut *recorder.recorded.lock().unwrap_or_else(PoisonError::into_inner));
+    let chain = std::mem::take(&mut *recorder.recorded.lock());
     let authority = chain.iter().find(|certificate| Digest::sha256(certificate) == pin);
     let authority = authority.ok_or(PinError::OtherCluster)?;
     let leaf = chain.first().ok_or(PinError::OtherCluster)?;
@@ -84,8 +81,7 @@ impl ServerCertVerifier for CertificateRecorder {
         _: UnixTime,
     ) -> Result<ServerCertVerified, TlsError> {
         let chain = std::iter::once(leaf).chain(others);
-        *self.recorded.lock().unwrap_or_else(PoisonError::into_inner) =
-            chain.map(|certificate| certificate.clone().into_owned()).collect();
+        *self.recorded.lock() = chain.map(|certificate| certificate.clone().into_owned()).collect();
         Ok(ServerCertVerified::assertion())
     }
 

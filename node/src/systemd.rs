@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use tokio::process::Command;
 
 /// Whether systemd runs on this machine.
@@ -31,11 +31,9 @@ pub async fn is_shutting_down(mut systemctl: Command) -> bool {
     // The timeout is long because systemd is slow during a shutdown, and without its response the node would not shut
     // its guests down. It must stay below the unit's stop timeout of 120 s.
     const TIMEOUT: Duration = Duration::from_secs(20);
-    systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
-    match tokio::time::timeout(TIMEOUT, systemctl.output()).await {
-        Ok(Ok(output)) => output.stdout.trim_ascii() == b"stopping",
-        Ok(Err(_)) | Err(_) => false,
-    }
+    systemctl.arg("is-system-running").stdin(Stdio::null());
+    let ended = plumbing::run_async(&mut systemctl, TIMEOUT).await;
+    ended.is_ok_and(|output| output.stdout.trim_ascii() == b"stopping")
 }
 
 /// Whether this process runs in the packaged unit.
@@ -56,11 +54,15 @@ pub(crate) async fn output(program: &str, arguments: &[&str], timeout: Duration)
     // After `su`, root's PATH lacks the directories of `nft` and `iptables`.
     let mut path = std::env::var_os("PATH").unwrap_or_else(|| "/usr/bin:/bin".into());
     path.push(":/usr/sbin:/sbin");
-    command.args(arguments).env("PATH", path).stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(timeout, command.output())
-        .await
-        .with_context(|| format!("`{command_line}` did not finish within {timeout:?}"))?
-        .with_context(|| format!("cannot run `{command_line}`"))?;
+    command.args(arguments).env("PATH", path).stdin(Stdio::null());
+
+    let output = match plumbing::run_async(&mut command, timeout).await {
+        Err(error) if error.kind() == std::io::ErrorKind::TimedOut => {
+            bail!("`{command_line}` did not finish within {timeout:?}")
+        }
+        ended => ended.with_context(|| format!("cannot run `{command_line}`"))?,
+    };
+
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "`{command_line}` failed: {}", stderr.trim());
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())

@@ -10,16 +10,13 @@ mod peers;
 pub use filter::Filter;
 pub(crate) use peers::Query;
 
-use std::{
-    io,
-    path::Path,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::{io, path::Path};
 
 use domain::{
     audit::{Chain, Head, Line, Record},
     id::NodeId,
 };
+use parking_lot::Mutex;
 
 use files::ChainFiles;
 
@@ -34,10 +31,6 @@ pub struct Trail {
     access: Mutex<ChainFiles>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Trail {
     /// Opens the trail in a data directory.
     pub(crate) fn open(root: &Path, node: NodeId) -> io::Result<Trail> {
@@ -48,7 +41,7 @@ impl Trail {
 
     /// Queues the records of applied entries. It never waits for the disk.
     pub(crate) fn add_changes(&self, lines: Vec<Line>) {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let room = PENDING_MAX.saturating_sub(pending.len());
         pending.extend(lines.into_iter().take(room));
     }
@@ -56,7 +49,7 @@ impl Trail {
     /// Whether records of changes wait to be written.
     #[must_use]
     pub fn has_pending(&self) -> bool {
-        !lock(&self.pending).is_empty()
+        !self.pending.lock().is_empty()
     }
 
     /// Writes the queued records of changes.
@@ -64,10 +57,10 @@ impl Trail {
     /// # Errors
     /// If the disk refuses. The records then stay queued.
     pub fn flush(&self) -> io::Result<()> {
-        let mut files = lock(&self.changes);
-        let mut lines = std::mem::take(&mut *lock(&self.pending));
+        let mut files = self.changes.lock();
+        let mut lines = std::mem::take(&mut *self.pending.lock());
         files.append(&lines).inspect_err(|_| {
-            let mut pending = lock(&self.pending);
+            let mut pending = self.pending.lock();
             lines.append(&mut pending);
             lines.truncate(PENDING_MAX);
             *pending = lines;
@@ -76,7 +69,7 @@ impl Trail {
 
     /// Makes the records of all applied entries durable. A failure must not hold up the state, so it is only logged.
     pub(crate) fn sync(&self) {
-        if let Err(error) = self.flush().and_then(|()| lock(&self.changes).sync()) {
+        if let Err(error) = self.flush().and_then(|()| self.changes.lock().sync()) {
             tracing::error!(%error, "cannot write the audit trail; free some space on the data disk");
         }
     }
@@ -86,7 +79,7 @@ impl Trail {
     /// # Errors
     /// If the disk refuses.
     pub fn record_accesses(&self, records: Vec<Record>) -> io::Result<()> {
-        let mut files = lock(&self.access);
+        let mut files = self.access.lock();
         let mut head = files.head();
         let link = |record: Record| {
             let line = record.link(Chain::Access(self.node), head);
@@ -100,7 +93,7 @@ impl Trail {
     /// The head of this node's chain of accesses.
     #[must_use]
     pub fn access_head(&self) -> Head {
-        lock(&self.access).head()
+        self.access.lock().head()
     }
 
     /// Checks that the chain of accesses still has the head that the node has reported, and returns whether it has. If
@@ -109,7 +102,7 @@ impl Trail {
     /// # Errors
     /// If the disk refuses.
     pub fn check_accesses(&self, reported: Head, notice: Record) -> io::Result<bool> {
-        let mut files = lock(&self.access);
+        let mut files = self.access.lock();
         if reported.number == 0 || files.contains(reported)? {
             return Ok(true);
         }
@@ -123,7 +116,7 @@ impl Trail {
     /// # Errors
     /// If the disk refuses.
     pub fn trim(&self, wall_ms: u64) -> io::Result<()> {
-        [&self.changes, &self.access].into_iter().try_for_each(|files| lock(files).trim(wall_ms))
+        [&self.changes, &self.access].into_iter().try_for_each(|files| files.lock().trim(wall_ms))
     }
 
     /// Answers a query about one of this node's chains.
@@ -138,7 +131,7 @@ impl Trail {
             Chain::Access(_) => return Ok(Vec::new()),
         };
         // Read without the lock, so that writers do not wait.
-        let listing = lock(files).listing();
+        let listing = files.lock().listing();
         match query {
             Query::After(number) => listing.after(*number),
             Query::UpTo(number) => listing.up_to(*number),

@@ -4,10 +4,9 @@
 //! Elapsed time comes from the boot clock, which runs during suspend and cannot be set. Leases never use the wall
 //! clock.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::{InjectedBug, environment::Clocks};
 
@@ -31,7 +30,7 @@ impl LeaseClock {
     /// state, which must include an entry of its own from that term. Two leaders' ranges of lease time cannot overlap:
     /// the later leader starts counting only after applying all committed entries of the earlier one.
     pub(crate) fn stamp(&self, term: u64, now_ms: u64) -> u64 {
-        let mut term_start = self.term_start.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut term_start = self.term_start.lock();
         let now = if InjectedBug::WallClockLeases.is_active() {
             Duration::from_millis((self.clocks.wall_ms)())
         } else {
@@ -48,7 +47,7 @@ impl LeaseClock {
 
     /// Moves a leader's lease time forward.
     pub(crate) fn skip(&self, ms: u64) {
-        let mut term_start = self.term_start.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut term_start = self.term_start.lock();
         term_start.iter_mut().for_each(|term_start| term_start.base_ms += ms);
     }
 }

@@ -6,11 +6,12 @@ use std::{
     num::NonZeroU32,
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
     time::UNIX_EPOCH,
 };
 
 use domain::{codec, id::StoreId};
+use parking_lot::Mutex;
+use plumbing::{Durability, Replacement};
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
@@ -157,7 +158,7 @@ impl Directory {
     }
 
     pub(crate) fn marker(&self) -> Marker {
-        self.marker.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.marker.lock().clone()
     }
 
     /// Changes the marker, on disk first and then in memory.
@@ -165,7 +166,7 @@ impl Directory {
         &self,
         change: impl FnOnce(&mut Marker),
     ) -> Result<(), DataDirError> {
-        let mut marker = self.marker.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut marker = self.marker.lock();
         let mut updated = marker.clone();
         change(&mut updated);
         if updated != *marker {
@@ -223,17 +224,11 @@ fn write_atomically(
     path: &Path,
     content: impl FnOnce(&File) -> std::io::Result<Vec<u8>>,
 ) -> Result<(), DataDirError> {
-    let temporary = path.with_extension("tmp");
-    // Remove a file left by a crash, so that the new one has its own inode and creation time.
-    let _ = std::fs::remove_file(&temporary);
-    let written = File::create(&temporary).and_then(|mut file| {
-        let bytes = content(&file)?;
-        file.write_all(&bytes)?;
-        file.sync_all()
+    let written = Replacement::new(path, Durability::Full).write_with(|file| {
+        let bytes = content(file)?;
+        file.write_all(&bytes)
     });
-    written.map_err(DataDirError::io(&temporary))?;
-    std::fs::rename(&temporary, path).map_err(DataDirError::io(path))?;
-    sync(path.parent().unwrap_or(Path::new("/")))
+    written.map_err(|error| DataDirError::Io { path: error.path, source: error.source })
 }
 
 fn sync(directory: &Path) -> Result<(), DataDirError> {

@@ -1,14 +1,10 @@
 //! A store's environment: clocks, threads and connections to peers. A simulation replaces them.
 
-use std::{
-    io,
-    num::NonZeroU64,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{io, num::NonZeroU64, sync::Arc, time::Duration};
 
 use domain::id::{ClusterId, NodeId};
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::TcpStream,
@@ -76,9 +72,7 @@ impl BlockingWork {
             BlockingWork::Thread => {
                 let (sender, done) = oneshot::channel();
                 let work = Arc::new(Mutex::new(Some(work)));
-                let take = |work: &Mutex<Option<_>>| {
-                    work.lock().unwrap_or_else(PoisonError::into_inner).take()
-                };
+                let take = |work: &Mutex<Option<_>>| work.lock().take();
                 let thread = std::thread::Builder::new().name("snapshot".to_owned());
                 let shared = work.clone();
                 let spawned = thread.spawn(move || {

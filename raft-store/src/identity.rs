@@ -12,11 +12,12 @@ pub(crate) use certificate::{key_digest, peer_node};
 
 use std::{
     net::IpAddr,
-    sync::{Arc, PoisonError, RwLock},
+    sync::Arc,
     time::{Duration, SystemTime},
 };
 
 use domain::id::{ClusterId, NodeId};
+use parking_lot::RwLock;
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DistinguishedName,
     DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData,
@@ -264,12 +265,12 @@ impl Identity {
         authority_pem: &str,
     ) -> Result<(), IdentityError> {
         let key = certified_key(certificate_pem, key_pem, authority_pem)?;
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(key);
+        *self.current.write() = Arc::new(key);
         Ok(())
     }
 
     fn current(&self) -> Arc<CertifiedKey> {
-        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.current.read().clone()
     }
 
     /// Replaces the CAs that peers' certificates must have.

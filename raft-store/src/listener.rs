@@ -9,7 +9,7 @@ use std::{
     convert::Infallible,
     net::{IpAddr, Ipv6Addr},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -22,6 +22,7 @@ use hyper_util::{
     server::{conn::auto, graceful::GracefulShutdown},
     service::TowerToHyperService,
 };
+use parking_lot::Mutex;
 use tokio::{
     io::AsyncWriteExt,
     net::{TcpListener, TcpStream},
@@ -173,7 +174,7 @@ impl ConnectionCounts {
     /// Returns a permit for one more connection, unless the client already has `limit`.
     fn admit(this: &Arc<ConnectionCounts>, address: IpAddr, limit: usize) -> Option<ClientPermit> {
         let client_key = client_key(address);
-        let mut all = this.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = this.0.lock();
         let count = all.entry(client_key).or_default();
         if *count >= limit {
             return None;
@@ -190,7 +191,7 @@ struct ClientPermit {
 
 impl Drop for ClientPermit {
     fn drop(&mut self) {
-        let mut all = self.counts.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.counts.0.lock();
         if let Some(count) = all.get_mut(&self.client_key) {
             *count -= 1;
             if *count == 0 {
@@ -283,6 +284,6 @@ mod tests {
         assert!(enter("fd00::2:0:0:3").is_none());
         assert!(enter("fd00:0:0:1::1").is_some());
         permits.clear();
-        assert!(counts.0.lock().unwrap().is_empty());
+        assert!(counts.0.lock().is_empty());
     }
 }

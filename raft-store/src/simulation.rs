@@ -2,12 +2,7 @@
 //! TLS connections and the log's files are replaced. Proposals, reads, the state machine, snapshots, elections and the
 //! protocol between nodes are the real code.
 
-use std::{
-    io,
-    num::NonZeroU32,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard},
-    time::Duration,
-};
+use std::{io, num::NonZeroU32, sync::Arc, time::Duration};
 
 use domain::id::NodeId;
 use futures_util::{StreamExt, future::BoxFuture, stream::BoxStream};
@@ -16,6 +11,7 @@ use hyper_util::{
     server::conn::auto,
     service::TowerToHyperService,
 };
+use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 use tokio::sync::mpsc;
 
 use crate::{
@@ -146,7 +142,7 @@ impl Disk {
     }
 
     fn content(&self) -> MutexGuard<'_, DiskContent> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
@@ -185,13 +181,13 @@ async fn write(disk: Arc<Disk>, mut writes: mpsc::UnboundedReceiver<(Vec<Record>
 
 impl Journal for MemoryLog {
     fn index(&self) -> RwLockReadGuard<'_, Index> {
-        self.index.read().unwrap_or_else(PoisonError::into_inner)
+        self.index.read()
     }
 
     fn write(&self, mut records: Vec<Record>, done: WriteCallback) {
         records.extend(self.deferred.take());
         {
-            let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+            let mut index = self.index.write();
             records.iter().for_each(|record| index.apply(record));
         }
         if let Err(refused) = self.queue.send((records, done)) {

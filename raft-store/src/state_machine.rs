@@ -1,11 +1,6 @@
 //! The Raft state machine: applies entries, publishes views, builds and installs snapshots.
 
-use std::{
-    io,
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{io, path::PathBuf, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use domain::{
@@ -19,6 +14,7 @@ use openraft::{
     OptionalSend, RaftSnapshotBuilder,
     storage::{EntryResponder, RaftStateMachine},
 };
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::{
@@ -247,7 +243,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         if header.at.map(LogId::from) != meta.last_log_id {
             return Err(io::Error::other("the snapshot is not the one that was announced"));
         }
-        *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
+        *self.current.lock() = Some(file);
         self.views.send_replace(Arc::new(View {
             state: Arc::unwrap_or_clone(state),
             last_applied: header.at,
@@ -258,7 +254,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
-        let current = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let current = self.current.lock().clone();
         current.map(to_raft_snapshot).transpose()
     }
 }
@@ -284,7 +280,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
         let begun = std::time::Instant::now();
         let (view, directory, trail) =
             (self.view.clone(), self.directory.clone(), self.trail.clone());
-        let last = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let last = self.current.lock().clone();
         let last_index = last.and_then(|file| file.header.at).map_or(0, |at| at.index);
         let entries = view.state.index.saturating_sub(last_index);
         let pauses = Duration::from_micros(entries * PAUSE_PER_ENTRY_US).min(PAUSES_MAX);
@@ -299,7 +295,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
         });
         let file = written.await?.map_err(io::Error::other)?;
         metrics::SNAPSHOT.of(["built"]).record(begun.elapsed().as_secs_f64());
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         // A newer one may have been installed meanwhile.
         if current.as_ref().is_none_or(|current| current.header.at <= file.header.at) {
             *current = Some(file.clone());

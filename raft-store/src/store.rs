@@ -16,12 +16,7 @@ pub use options::{Founder, Options, Timing};
 pub use propose::ProposeError;
 pub use read::{Consistency, ReadError};
 
-use std::{
-    collections::BTreeMap,
-    net::SocketAddr,
-    sync::{Arc, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
 use domain::{
     audit::Origin,
@@ -103,13 +98,13 @@ struct Resources {
     /// `None` in a simulation, because sled uses real threads and files.
     copier: Option<Copier>,
     stop: watch::Sender<bool>,
-    serving: std::sync::Mutex<Option<JoinHandle<()>>>,
+    serving: parking_lot::Mutex<Option<JoinHandle<()>>>,
     directory: Arc<Directory>,
 }
 
 impl Resources {
     fn serve(&self, serving: impl Future<Output = ()> + Send + 'static) {
-        let mut slot = self.serving.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slot = self.serving.lock();
         *slot = Some(tokio::spawn(serving));
     }
 }
@@ -206,7 +201,7 @@ impl Store {
             log,
             copier: None,
             stop: watch::Sender::new(false),
-            serving: std::sync::Mutex::default(),
+            serving: parking_lot::Mutex::default(),
             directory: Arc::new(directory),
         };
         let core = Arc::new(core);
@@ -358,7 +353,7 @@ impl Store {
             const TIMEOUT: Duration = Duration::from_secs(5);
             self.resources.stop.send_replace(true);
             let _ = tokio::time::timeout(TIMEOUT, self.core.raft.shutdown()).await;
-            let serving = self.resources.serving.lock().ok().and_then(|mut serving| serving.take());
+            let serving = self.resources.serving.lock().take();
             if let Some(serving) = serving {
                 let _ = tokio::time::timeout(TIMEOUT, serving).await;
             }

@@ -22,12 +22,13 @@ use std::{
     num::NonZeroU32,
     path::Path,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard,
+        Arc,
         atomic::{AtomicU32, Ordering},
         mpsc,
     },
 };
 
+use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -143,13 +144,13 @@ pub(crate) struct DeferredRecords(Mutex<Vec<Record>>);
 impl DeferredRecords {
     pub(crate) fn put(&self, record: Record) {
         let kind = std::mem::discriminant(&record);
-        let mut waiting = lock(&self.0);
+        let mut waiting = self.0.lock();
         waiting.retain(|it| std::mem::discriminant(it) != kind);
         waiting.push(record);
     }
 
     pub(crate) fn take(&self) -> Vec<Record> {
-        std::mem::take(&mut *lock(&self.0))
+        std::mem::take(&mut *self.0.lock())
     }
 }
 
@@ -197,16 +198,16 @@ impl Wal {
 
 impl Journal for Wal {
     fn index(&self) -> RwLockReadGuard<'_, Index> {
-        self.index.read().unwrap_or_else(PoisonError::into_inner)
+        self.index.read()
     }
 
     fn write(&self, mut records: Vec<Record>, done: WriteCallback) {
         // Hold the lock until the records are queued, so that index and file have the same order.
-        let queue = lock(&self.queue);
+        let queue = self.queue.lock();
         // Deferred records go last: a commit index must not precede the entries that it covers.
         records.extend(self.deferred.take());
         {
-            let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+            let mut index = self.index.write();
             records.iter().for_each(|record| index.apply(record));
         }
         let refused = match &*queue {
@@ -232,8 +233,8 @@ impl Journal for Wal {
     }
 
     fn close(&self) {
-        drop(lock(&self.queue).take());
-        if let Some(writer) = lock(&self.writer).take() {
+        drop(self.queue.lock().take());
+        if let Some(writer) = self.writer.lock().take() {
             // If the writer panicked, its callers have already got errors.
             let _ = writer.join();
         }
@@ -244,8 +245,4 @@ impl Drop for Wal {
     fn drop(&mut self) {
         self.close();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

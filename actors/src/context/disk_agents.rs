@@ -1,11 +1,6 @@
 //! The keys of disk agents, and their connections between the API, which accepts them, and the jobs that use them.
 
-use std::{
-    collections::BTreeMap,
-    io,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, io, time::Duration};
 
 use disk_agent::{HELLO_BYTES_MAX, Hello, MESSAGE_BYTES_MAX, Request, Response, Segments, script};
 use domain::{
@@ -13,6 +8,7 @@ use domain::{
     cloud_migration::{BootDisk, CloudMigration, Role},
     id::{Digest, OperationId},
 };
+use parking_lot::{Mutex, MutexGuard};
 use serde::de::DeserializeOwned;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
@@ -113,7 +109,7 @@ impl DiskAgents {
     }
 
     pub(crate) fn waiting(&self) -> MutexGuard<'_, BTreeMap<Side, DiskAgent>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 }
 

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     path::PathBuf,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -18,6 +18,7 @@ use domain::{
 };
 use drivers::{Driver, Guard};
 use guard::since_boot;
+use parking_lot::Mutex;
 use tokio::{sync::watch, time::Instant};
 
 use super::LocalNetwork;
@@ -63,7 +64,7 @@ impl LocalHost {
 
     /// Records why this node cannot drive the host. `None` clears the reason.
     pub(crate) fn set_drive_failure(&self, reason: Option<String>) {
-        let mut drive_failure = self.drive_failure.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut drive_failure = self.drive_failure.lock();
         let since = drive_failure.as_ref().map_or_else(Instant::now, |(since, _)| *since);
         *drive_failure = reason.map(|reason| (since, reason));
     }
@@ -71,7 +72,7 @@ impl LocalHost {
     /// Returns why this node cannot drive the host, if that has lasted for at least `min_duration`.
     #[must_use]
     pub fn lasting_drive_failure(&self, min_duration: Duration) -> Option<String> {
-        let drive_failure = self.drive_failure.lock().unwrap_or_else(PoisonError::into_inner);
+        let drive_failure = self.drive_failure.lock();
         drive_failure
             .as_ref()
             .filter(|(since, _)| since.elapsed() >= min_duration)

@@ -3,7 +3,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicU64},
+    sync::{Arc, atomic::AtomicU64},
     time::Duration,
 };
 
@@ -18,6 +18,7 @@ use domain::{
 use drivers::{Driver, DriverError, ErrorKind};
 use futures_util::future::BoxFuture;
 use newtype_uuid::GenericUuid;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use super::LocalHost;
@@ -68,7 +69,7 @@ pub struct Zones {
 
 impl Zones {
     pub(crate) fn hosts(&self) -> MutexGuard<'_, BTreeMap<HostId, Arc<LocalHost>>> {
-        self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.hosts.lock()
     }
 
     /// Returns a zone, if this node drives it or is claiming it.
@@ -128,7 +129,7 @@ pub(crate) struct AuthFailures(Arc<Mutex<BTreeMap<ProviderId, Instant>>>);
 
 impl AuthFailures {
     pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<ProviderId, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Records a failed request, if its credentials were refused.

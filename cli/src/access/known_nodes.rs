@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::Result;
+use plumbing::{Durability, Replacement};
 
 use super::base;
 
@@ -44,10 +45,10 @@ fn write(base: &Path, server_name: &str, nodes: &[String]) -> Result<()> {
     let Some(file) = file(base, server_name) else { return Ok(()) };
     let directory = base.join("nodes");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
-    // `NamedTempFile` has mode 0600, so only the owner can read the cache.
-    let mut temp_file = tempfile::NamedTempFile::new_in(&directory)?;
-    temp_file.write_all(&serde_json::to_vec(nodes)?)?;
-    temp_file.persist(file)?;
+    Replacement::new(&file, Durability::Volatile)
+        .concurrent()
+        .mode(0o600)
+        .write(&serde_json::to_vec(nodes)?)?;
     Ok(())
 }
 

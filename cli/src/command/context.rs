@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clap::Subcommand;
+use plumbing::{Durability, Replacement};
 use serde_json::json;
 
 use crate::{
@@ -67,11 +68,10 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
             let _: Access = serde_json::from_str(&text)
                 .with_context(|| format!("{} is not an access file", file.display()))?;
             // Write atomically, so that a full disk leaves the old file intact. Only the owner can read it.
-            let written = tempfile::NamedTempFile::new_in(directory).and_then(|mut temp_file| {
-                std::io::Write::write_all(&mut temp_file, text.as_bytes())?;
-                temp_file.as_file().sync_all()?;
-                Ok(temp_file.persist(path(&name))?)
-            });
+            let written = Replacement::new(&path(&name), Durability::Content)
+                .concurrent()
+                .mode(0o600)
+                .write(text.as_bytes());
             written.with_context(|| format!("cannot write {}", path(&name).display()))?;
             choose(&name)?;
             eprintln!("context {name} added; commands use it now");

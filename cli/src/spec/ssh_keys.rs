@@ -87,8 +87,8 @@ fn in_folder(folder: &Path) -> Vec<Key> {
 async fn list_agent() -> Option<String> {
     std::env::var_os("SSH_AUTH_SOCK").filter(|socket| !socket.is_empty())?;
     let mut command = tokio::process::Command::new("ssh-add");
-    command.arg("-L").stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(AGENT_TIMEOUT, command.output()).await.ok()?.ok()?;
+    command.arg("-L").stdin(Stdio::null());
+    let output = plumbing::run_async(&mut command, AGENT_TIMEOUT).await.ok()?;
     Some(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 

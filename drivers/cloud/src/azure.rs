@@ -30,7 +30,7 @@ mod zones;
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
-    sync::{Arc, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -89,7 +89,7 @@ struct Azure {
     /// Fetched on first use.
     known_zones: OnceCell<Vec<String>>,
     /// The time of the first conflict on creation, by key.
-    conflict_since: std::sync::Mutex<BTreeMap<Key, Instant>>,
+    conflict_since: parking_lot::Mutex<BTreeMap<Key, Instant>>,
 }
 
 /// Opens a region.
@@ -177,7 +177,7 @@ impl Azure {
     /// Classifies a conflict when no machine has the name: either another operation is in progress, or Azure refuses
     /// permanently with a code that the driver does not know.
     fn classify_conflict(&self, key: Key, error: DriverError) -> DriverError {
-        let mut since = self.conflict_since.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut since = self.conflict_since.lock();
         since.retain(|_, first| first.elapsed() < 2 * CONFLICT_TIMEOUT);
         let is_persistent =
             since.entry(key).or_insert_with(Instant::now).elapsed() >= CONFLICT_TIMEOUT;

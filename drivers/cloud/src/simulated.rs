@@ -14,14 +14,10 @@ mod server;
 mod wire;
 mod world;
 
-use std::{
-    collections::BTreeMap,
-    net::IpAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc, time::Duration};
 
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 
 use crate::{Cloud, Credentials, InputError, Machine, Secret, State};
 pub use fault::Fault;
@@ -42,11 +38,6 @@ pub struct Simulated {
 /// The simulated clouds of this process, by endpoint and region.
 static REGIONS: Mutex<BTreeMap<(String, String), Arc<Simulated>>> = Mutex::new(BTreeMap::new());
 
-/// Locks a mutex and ignores poisoning. That is safe because each change is a single assignment.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Simulated {
     /// Creates a region with three zones, not shared with the rest of the process.
     #[must_use]
@@ -61,71 +52,71 @@ impl Simulated {
         let account = if endpoint.is_empty() { "simulated" } else { endpoint };
         let key = (account.to_owned(), region.to_owned());
         let new = || Arc::new(Simulated::new(account, region));
-        lock(&REGIONS).entry(key).or_insert_with(new).clone()
+        REGIONS.lock().entry(key).or_insert_with(new).clone()
     }
 
     /// Queues a fault, to be injected after those queued earlier.
     pub fn inject(&self, fault: Fault) {
-        lock(&self.world).faults.push_back(fault);
+        self.world.lock().faults.push_back(fault);
     }
 
     /// Injects random faults, in addition to queued ones. A fault is drawn for `percent` of the requests, and occurs if
     /// it applies to the request.
     pub fn inject_randomly(&self, percent: u8, seed: u64) {
-        lock(&self.world).random_faults = Some(RandomFaults::new(percent, seed));
+        self.world.lock().random_faults = Some(RandomFaults::new(percent, seed));
     }
 
     /// Clears queued faults and stops random ones.
     pub fn clear_faults(&self) {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         world.faults.clear();
         world.random_faults = None;
     }
 
     /// Sets whether creation is idempotent by key. The default is true.
     pub fn set_idempotent(&self, idempotent: bool) {
-        lock(&self.world).not_idempotent = !idempotent;
+        self.world.lock().not_idempotent = !idempotent;
     }
 
     /// Removes the delay with which machines start, stop and change their size.
     pub fn skip_transitions(&self) {
-        lock(&self.world).is_instant = true;
+        self.world.lock().is_instant = true;
     }
 
     /// Delays the appearance of new machines in listings.
     pub fn delay_listing(&self, by: Duration) {
-        lock(&self.world).listing_delay = by;
+        self.world.lock().listing_delay = by;
     }
 
     /// Makes listings empty, or complete again. Each machine can still be fetched by its id.
     pub fn hide_machines(&self, hides: bool) {
-        lock(&self.world).hides_machines = hides;
+        self.world.lock().hides_machines = hides;
     }
 
     /// Refuses every resize to this machine type.
     pub fn refuse_resize(&self, machine_type: &str, kind: ErrorKind) {
-        lock(&self.world).refused_types.insert(machine_type.to_owned(), kind);
+        self.world.lock().refused_types.insert(machine_type.to_owned(), kind);
     }
 
     /// Sets whether deleting a machine leaves a resource behind that is billed until it is deleted too.
     pub fn leave_leftovers(&self, leaves: bool) {
-        lock(&self.world).leaves_leftovers = leaves;
+        self.world.lock().leaves_leftovers = leaves;
     }
 
     /// The queued faults that have not occurred yet.
     #[must_use]
     pub fn pending_faults(&self) -> Vec<Fault> {
-        lock(&self.world).faults.iter().copied().collect()
+        self.world.lock().faults.iter().copied().collect()
     }
 
     /// Sets whether the credentials are refused as expired.
     pub fn set_credentials_expired(&self, expired: bool) {
-        lock(&self.world).credentials_expired = expired;
+        self.world.lock().credentials_expired = expired;
     }
 
     /// Sets a machine's state directly, as if its guest shut down or a user deleted it.
     pub fn set_state(&self, id: &str, state: State) {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         if world.set_state(id, state).is_ok() {
             world.record(Change::StateSet(id.to_owned(), state));
         }
@@ -133,7 +124,7 @@ impl Simulated {
 
     /// Preempts a machine.
     pub fn preempt(&self, id: &str) {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         if let Ok(entry) = world.set_state(id, State::Ended) {
             entry.machine.preempted = true;
             world.record(Change::Preempted(id.to_owned()));
@@ -143,12 +134,12 @@ impl Simulated {
     /// The current prices.
     #[must_use]
     pub fn prices(&self) -> SimulatedPrices {
-        lock(&self.world).prices.clone()
+        self.world.lock().prices.clone()
     }
 
     /// Replaces the prices. A cluster learns of them at its next reading.
     pub fn set_prices(&self, prices: SimulatedPrices) {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         world.prices = prices.clone();
         world.record(Change::Priced(prices));
     }
@@ -156,7 +147,7 @@ impl Simulated {
     /// Starts a new log, whose first entry has the current prices. `clock` returns Unix milliseconds, and must not call
     /// this cloud. No log is kept until this is called.
     pub fn start_log(&self, clock: impl Fn() -> u64 + Send + 'static) {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         world.log = Some(Log { clock: Box::new(clock), entries: Vec::new() });
         let prices = world.prices.clone();
         world.record(Change::Priced(prices));
@@ -165,46 +156,46 @@ impl Simulated {
     /// The changes since [`Simulated::start_log`], the oldest first.
     #[must_use]
     pub fn log(&self) -> Vec<LogEntry> {
-        lock(&self.world).log.as_ref().map(|log| log.entries.clone()).unwrap_or_default()
+        self.world.lock().log.as_ref().map(|log| log.entries.clone()).unwrap_or_default()
     }
 
     /// The ids of the running spot machines.
     #[must_use]
     pub fn running_spot_ids(&self) -> Vec<String> {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         let running = |entry: &&mut Entry| entry.is_spot && entry.machine.state == State::Running;
         world.entries().filter(running).map(|entry| entry.machine.id.clone()).collect()
     }
 
     /// Moves a machine to another zone, as a cloud's operator might.
     pub fn relocate(&self, id: &str, zone: &str) {
-        if let Ok(entry) = lock(&self.world).entry(id) {
+        if let Ok(entry) = self.world.lock().entry(id) {
             zone.clone_into(&mut entry.machine.zone);
         }
     }
 
     /// Adds a machine, as if another client had rented it.
     pub fn add_machine(&self, machine: Machine) {
-        lock(&self.world).add(machine);
+        self.world.lock().add(machine);
     }
 
     /// The machines that cost money, in the order in which they were rented.
     #[must_use]
     pub fn billed_machines(&self) -> Vec<Machine> {
-        let mut world = lock(&self.world);
+        let mut world = self.world.lock();
         world.machines().filter(|machine| machine.state != State::Ended).cloned().collect()
     }
 
     /// How many machines were rented while a live machine had the same key.
     #[must_use]
     pub fn duplicate_count(&self) -> u64 {
-        lock(&self.world).duplicate_count
+        self.world.lock().duplicate_count
     }
 
     /// How many requests to list machines there were.
     #[must_use]
     pub fn listing_count(&self) -> u64 {
-        lock(&self.world).listing_count
+        self.world.lock().listing_count
     }
 }
 

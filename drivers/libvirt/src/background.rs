@@ -2,13 +2,13 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Mutex,
     time::{Duration, Instant},
 };
 
 use domain::id::VmId;
+use parking_lot::Mutex;
 
-use crate::host::{CallContext, Host, LibvirtHost, lock};
+use crate::host::{CallContext, Host, LibvirtHost};
 
 /// When to recheck a VM, soonest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,24 +41,24 @@ pub(crate) struct BackgroundTasks {
 
 impl BackgroundTasks {
     pub(crate) fn add(&self, vm: VmId) {
-        lock(&self.due).insert(vm, Instant::now());
+        self.due.lock().insert(vm, Instant::now());
     }
 
     /// Keeps a VM's layers from being merged for a minute from now. Running merges continue: see
     /// `Merges::cancel_merges`.
     pub(crate) fn hold(&self, vm: VmId) {
-        let (mut holds, now) = (lock(&self.merge_holds), Instant::now());
+        let (mut holds, now) = (self.merge_holds.lock(), Instant::now());
         holds.retain(|_, until| *until > now);
         holds.insert(vm, now + HOLD);
     }
 
     pub(crate) fn is_on_hold(&self, vm: VmId, now: Instant) -> bool {
-        lock(&self.merge_holds).get(&vm).is_some_and(|until| *until > now)
+        self.merge_holds.lock().get(&vm).is_some_and(|until| *until > now)
     }
 
     /// Returns up to `CONCURRENCY_MAX` VMs that are due, the longest overdue first.
     fn due(&self, now: Instant) -> Vec<VmId> {
-        let tasks = lock(&self.due);
+        let tasks = self.due.lock();
         let mut due: Vec<(Instant, VmId)> =
             tasks.iter().filter(|(_, at)| **at <= now).map(|(vm, at)| (*at, *vm)).collect();
         due.sort_unstable();
@@ -67,14 +67,14 @@ impl BackgroundTasks {
 
     /// Returns the VMs that are due, but wait behind those in `running`.
     fn waiting(&self, now: Instant, running: &[VmId]) -> Vec<VmId> {
-        let tasks = lock(&self.due);
+        let tasks = self.due.lock();
         let waiting = tasks.iter().filter(|(vm, at)| **at <= now && !running.contains(*vm));
         waiting.map(|(vm, _)| *vm).collect()
     }
 
     /// Schedules the next check of a VM, unless the VM was added again after `checked_at`.
     fn reschedule(&self, vm: VmId, checked_at: Instant, next: Recheck) {
-        let mut tasks = lock(&self.due);
+        let mut tasks = self.due.lock();
         if tasks.get(&vm).is_some_and(|at| *at > checked_at) {
             return;
         }
@@ -114,7 +114,7 @@ impl LibvirtHost {
         let is_held = move |host: &Host| {
             host.records.read(vm).is_ok_and(|record| record.is_some_and(|it| it.held.is_some()))
         };
-        if !is_held(&self.host) || !lock(&self.host.background.held_guests).insert(vm) {
+        if !is_held(&self.host) || !self.host.background.held_guests.lock().insert(vm) {
             return;
         }
         let this = self.clone();
@@ -123,7 +123,7 @@ impl LibvirtHost {
                 this.run_cleanup(vm).await;
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
-            lock(&this.host.background.held_guests).remove(&vm);
+            this.host.background.held_guests.lock().remove(&vm);
         });
     }
 
@@ -179,10 +179,10 @@ mod tests {
         assert_eq!(tasks.due(later), [vms[0], vms[3], vms[4], vms[5]]);
         assert_eq!(tasks.waiting(later, &[vms[0], vms[3]]), [vms[4], vms[5]]);
         assert!(tasks.due(later + RECHECK_DELAY).contains(&vms[3]));
-        assert_eq!(lock(&tasks.due).len(), 5);
+        assert_eq!(tasks.due.lock().len(), 5);
         // A VM that changed during its check is checked again.
         tasks.add(vms[3]);
         tasks.reschedule(vms[3], now, Recheck::Never);
-        assert_eq!(lock(&tasks.due).len(), 5);
+        assert_eq!(tasks.due.lock().len(), 5);
     }
 }

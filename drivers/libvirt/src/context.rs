@@ -8,10 +8,11 @@ use std::{
     collections::HashMap,
     ops::Deref,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, OnceLock},
+    sync::{Arc, OnceLock},
 };
 
 use domain::id::VmId;
+use parking_lot::Mutex;
 use virt::connect::Connect;
 
 use crate::{

@@ -138,9 +138,13 @@ pub(crate) fn partial_path(fence: Fence, path: &Path) -> PathBuf {
     path.with_extension(format!("{}.partial", fence.as_u64()))
 }
 
-/// Runs `qemu-img`.
-pub(crate) fn run_command(mut command: Command) -> Result<(), DriverError> {
-    let output = command.output().map_err(io("qemu-img"))?;
+/// Runs `qemu-img` with enough time to copy a whole disk.
+pub(crate) fn run_command(command: Command) -> Result<(), DriverError> {
+    run_within(command, plumbing::COPY_TIMEOUT)
+}
+
+fn run_within(mut command: Command, timeout: std::time::Duration) -> Result<(), DriverError> {
+    let output = plumbing::run(&mut command, timeout).map_err(io("qemu-img"))?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
         return Err(DriverError::new(ErrorKind::Transient, format!("qemu-img: {stderr}")));

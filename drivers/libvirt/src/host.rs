@@ -4,7 +4,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     net::IpAddr,
     path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
 use anyhow::{Context, Result};
@@ -24,6 +24,7 @@ use drivers::{
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
+use parking_lot::Mutex;
 use tokio::sync::broadcast;
 
 pub(crate) use crate::context::CallContext;
@@ -99,10 +100,6 @@ pub(crate) struct Host {
     pub(crate) transfers: OpenTransfers,
 }
 
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl LibvirtHost {
     pub(crate) fn open(options: &Options) -> Result<LibvirtHost> {
         let Options { uri, state, .. } = options;
@@ -150,7 +147,7 @@ impl LibvirtHost {
 impl Host {
     /// Subscribes to libvirt's events, unless the subscription is still connected.
     pub(crate) fn listen(&self) -> Result<(), DriverError> {
-        let mut listener = lock(&self.listener);
+        let mut listener = self.listener.lock();
         if !listener.as_ref().is_some_and(Listener::is_connected) {
             *listener = None;
             let listening = event::listen(self.connections.open()?, &self.events);

@@ -2,9 +2,12 @@
 
 use std::{
     path::Path,
-    process::{Command, Stdio},
+    process::Command,
     sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
 };
+
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Whether systemd is shutting the host down. Asks systemd each time, which is cheap because guests rarely power off.
 pub(crate) fn is_in_progress() -> bool {
@@ -15,13 +18,13 @@ pub(crate) fn is_in_progress() -> bool {
     }
     let has_systemd = Path::new("/run/systemd/system").exists();
     let stopping = has_systemd
-        && is_stopping(Command::new("timeout").args(["20", "systemctl", "is-system-running"]));
+        && is_stopping(plumbing::with_deadline("systemctl", TIMEOUT).arg("is-system-running"));
     IS_STOPPING.store(stopping, Ordering::Relaxed);
     stopping
 }
 
 fn is_stopping(command: &mut Command) -> bool {
-    let output = command.stdin(Stdio::null()).stderr(Stdio::null()).output();
+    let output = plumbing::run(command, TIMEOUT);
     output.is_ok_and(|output| output.stdout.trim_ascii() == b"stopping")
 }
 

@@ -1,10 +1,9 @@
 //! Locks that serialise the calls on each instance.
 
-use std::{collections::HashMap, sync::Arc, sync::Mutex};
+use std::{collections::HashMap, sync::Arc};
 
 use domain::id::VmId;
-
-use crate::host::lock;
+use parking_lot::Mutex;
 
 /// A held instance lock. A call keeps it until it ends, even if its caller has stopped waiting.
 pub(crate) type InstanceLock = tokio::sync::OwnedMutexGuard<()>;
@@ -30,7 +29,7 @@ impl InstanceLocks {
     }
 
     fn mutex(&self, id: VmId) -> Arc<tokio::sync::Mutex<()>> {
-        let mut locks = lock(&self.0);
+        let mut locks = self.0.lock();
         // Drop locks that are neither held nor waited for.
         locks.retain(|_, held| Arc::strong_count(held) > 1);
         locks.entry(id).or_default().clone()
@@ -54,6 +53,6 @@ mod tests {
         assert!(locks.try_take(one).is_none(), "the lock is still held");
         drop(held);
         locks.try_take(one).unwrap();
-        assert_eq!(lock(&locks.0).len(), 1, "unused locks are dropped");
+        assert_eq!(locks.0.lock().len(), 1, "unused locks are dropped");
     }
 }

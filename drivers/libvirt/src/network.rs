@@ -13,7 +13,7 @@ pub(crate) mod vlan;
 use drivers::{DriverError, LaunchSpec};
 use virt::network::Network;
 
-use crate::{context::Nics, host::lock, libvirt::error::io, record::Record};
+use crate::{context::Nics, libvirt::error::io, record::Record};
 use nat::NetworkInfo;
 use subnet::Subnet;
 
@@ -69,7 +69,7 @@ impl Nics<'_> {
 
     /// Looks up a network, or defines it. A defined network keeps its subnet across restarts.
     fn lookup_or_define_network(&self, name: &str) -> Result<Network, DriverError> {
-        let _guard = lock(self.network_lock);
+        let _guard = self.network_lock.lock();
         let connect = self.libvirt.connect()?;
         let failed = |error| self.libvirt.failed(&error);
         let network = match connect.lookup_network_by_name(name) {
@@ -115,7 +115,7 @@ impl Nics<'_> {
 
     fn try_remove_idle_networks(&self) -> Result<(), DriverError> {
         // No race: a call that needs a network records that before it checks whether the network exists.
-        let _guard = lock(self.network_lock);
+        let _guard = self.network_lock.lock();
         let failed = |error| self.libvirt.failed(&error);
         let needed = self.records.networks()?;
         for network in self.all_networks()? {

@@ -11,7 +11,7 @@ use virt::domain::Domain;
 
 use crate::{
     disk::disk_space,
-    host::{CallContext, lock},
+    host::CallContext,
     libvirt::{
         error::{from_libvirt, io},
         event,
@@ -114,7 +114,7 @@ impl CallContext {
 
     /// Deletes the records of instances that were removed long ago.
     fn delete_idle_records(&self, existing: &BTreeSet<VmId>) {
-        let expired = lock(&self.idle_records).sweep(&self.records, existing);
+        let expired = self.idle_records.lock().sweep(&self.records, existing);
         for id in expired {
             if let Some(_lock) = self.locks.try_take(id)
                 && !self.files().directory(id).exists()

@@ -5,14 +5,13 @@ mod transitions;
 
 use std::{
     collections::{BTreeSet, HashMap},
-    fs::File,
-    io::Write,
     path::{Path, PathBuf},
     time::{Duration, Instant, SystemTime},
 };
 
 use domain::{Fence, disk::Layer, id::VmId, instance::EndReason};
 use drivers::{DriverError, ErrorKind};
+use plumbing::{Durability, Replacement};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -248,13 +247,7 @@ impl Records {
         let text = serde_json::to_vec(&record).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the record of {id}: {error}"))
         })?;
-        let result = File::create(&temporary)
-            .and_then(|mut file| {
-                file.write_all(&text)?;
-                file.sync_data()
-            })
-            .and_then(|()| std::fs::rename(&temporary, &path))
-            .and_then(|()| File::open(&self.0)?.sync_all());
+        let result = Replacement::new(&path, Durability::Full).temporary(temporary).write(&text);
         result.map_err(io("the record"))
     }
 

@@ -20,7 +20,6 @@ mod tests;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    sync::Mutex,
     time::{Duration, Instant},
 };
 
@@ -35,6 +34,7 @@ use drivers::{
     Blocks, DriverError, ErrorKind, LaunchSpec, Part, ReleaseRequest, Transfers,
     pool::volume_directory, stream::Source,
 };
+use parking_lot::Mutex;
 
 pub(crate) use receive::write_durably;
 
@@ -50,7 +50,7 @@ use crate::{
         volume,
     },
     guest::firmware::nvram_name,
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     instance_locks::InstanceLocks,
     libvirt::error::io,
     store::{self, export},
@@ -101,7 +101,7 @@ impl OpenTransfers {
             K: Ord + Send + 'static,
             T: Send + 'static,
         {
-            for idle in lock(open).extract_if(.., |_, (used, _)| used.elapsed() > timeout) {
+            for idle in open.lock().extract_if(.., |_, (used, _)| used.elapsed() > timeout) {
                 tokio::task::spawn_blocking(|| drop(idle));
             }
         }
@@ -118,11 +118,11 @@ impl OpenTransfers {
     /// Closes the VM's incoming file, and refuses further chunks for this replica.
     fn end(&self, key: ReplicaKey) {
         drop(self.take_writer((key.0, false)));
-        lock(&self.ended).insert(key, (Instant::now(), ()));
+        self.ended.lock().insert(key, (Instant::now(), ()));
     }
 
     fn take_writer(&self, key: TransferKey) -> Option<Writer> {
-        lock(&self.writers).remove(&key).map(|(_, writer)| writer)
+        self.writers.lock().remove(&key).map(|(_, writer)| writer)
     }
 }
 
@@ -317,7 +317,7 @@ impl CallContext {
     ) -> Result<Option<Vec<u8>>, DriverError> {
         let key = (launch.vm, transfer.replica.is_none());
         if let Some(number) = transfer.replica
-            && lock(&self.transfers.ended).contains_key(&(launch.vm, transfer.volume, number))
+            && self.transfers.ended.lock().contains_key(&(launch.vm, transfer.volume, number))
         {
             return Err(DriverError::new(ErrorKind::Fenced, "the replica was removed or promoted"));
         }
@@ -341,7 +341,7 @@ impl CallContext {
         let mut receiver = Receiver { launch, transfer, directory, sockets, orphans, writer };
         let cursor = receiver.receive(chunk)?;
         if let Some(writer) = receiver.writer {
-            lock(&self.transfers.writers).insert(key, (Instant::now(), writer));
+            self.transfers.writers.lock().insert(key, (Instant::now(), writer));
         }
         cursor.map(|cursor| message::encode(&cursor, &[])).transpose()
     }

@@ -126,7 +126,7 @@ impl CephPool {
         for request in ["client-mount", "rados-mon-op", "rados-osd-op"] {
             command.arg(format!("--{request}-timeout={REQUEST_TIMEOUT_S}"));
         }
-        self.result(program, &command.args(arguments).output()?)
+        self.result(program, &super::output(command.args(arguments), timeout)?)
     }
 
     /// Runs an `rbd` command that moves no data.
@@ -253,16 +253,14 @@ impl CephPool {
             "--show-config-value",
             "keyring",
         ]);
-        let keyrings = self.result("ceph-conf", &show.output()?)?;
+        let keyrings = self.result("ceph-conf", &super::output(&mut show, TIMEOUT)?)?;
         let mut keyrings = keyrings.split([',', ';', ' ', '\n']);
         let Some(keyring) = keyrings.find(|path| Path::new(path).is_file()) else {
             return Ok(None);
         };
         let mut print = with_deadline("ceph-authtool", TIMEOUT);
-        let key = self.result(
-            "ceph-authtool",
-            &print.args(["--print-key", "--name", &name, keyring]).output()?,
-        )?;
+        print.args(["--print-key", "--name", &name, keyring]);
+        let key = self.result("ceph-authtool", &super::output(&mut print, TIMEOUT)?)?;
         Ok(Some(key.trim().to_owned()))
     }
 }

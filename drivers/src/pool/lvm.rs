@@ -96,11 +96,12 @@ pub fn run(program: &str, arguments: &[&str], lock: Option<&File>) -> Result<Str
     if let Some(lock) = lock {
         command.stdin(lock.try_clone()?);
     }
-    let mut output = command.output()?;
+    let execute = if lock.is_some() { super::output_under_lock } else { super::output };
+    let mut output = execute(&mut command, TIMEOUT)?;
     // A LUN answers with a "unit attention" once for each event that the host has missed.
     for _ in 1..ATTEMPTS {
         if is_scsi && output.status.code() == Some(6) {
-            output = command.output()?;
+            output = execute(&mut command, TIMEOUT)?;
         }
     }
     let stderr = String::from_utf8_lossy(&output.stderr);

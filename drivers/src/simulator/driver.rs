@@ -18,7 +18,7 @@ use domain::{
 use newtype_uuid::GenericUuid;
 use tokio::sync::broadcast;
 
-use super::{Call, Simulator, conflict, load::Load, lock, world::Domain};
+use super::{Call, Simulator, conflict, load::Load, world::Domain};
 use crate::{
     Adoptable, Backup, Driver, DriverError, ForeignVm, HaltReason, HostObservation, Inventory,
     LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest,
@@ -34,7 +34,7 @@ impl Driver for Simulator {
         let kind = Name::new("simulator").expect("the literal is a name");
         let capacity = self.options.capacity;
         // A separate statement: inside the struct literal, the lock would still be held when `ownership` takes it.
-        let foreign_count = u32::from(lock(&self.shared.state).foreign_vm.is_some());
+        let foreign_count = u32::from(self.shared.state.lock().foreign_vm.is_some());
         Ok(Inventory {
             kind,
             capacity,
@@ -49,7 +49,7 @@ impl Driver for Simulator {
         if let Some(kind) = self.faults().take(Call::Observe) {
             return Err(DriverError::new(kind, "injected into Observe"));
         }
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         let domain = state.domains.get(&vm);
         Ok(Observation {
@@ -68,7 +68,7 @@ impl Driver for Simulator {
     }
 
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        let ids: Vec<VmId> = lock(&self.shared.state).domains.keys().copied().collect();
+        let ids: Vec<VmId> = self.shared.state.lock().domains.keys().copied().collect();
         let mut all = HostObservation::default();
         for id in ids {
             match self.observe(id).await {
@@ -259,7 +259,7 @@ impl Driver for Simulator {
         offset: u64,
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let console = &state.domain(vm)?.console;
         let from = usize::try_from(offset).unwrap_or(usize::MAX).min(console.len());
         let upto = from.saturating_add(bytes_max).min(console.len());
@@ -267,7 +267,7 @@ impl Driver for Simulator {
     }
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let domain = state.domain(vm)?;
         if domain.state != ObservedState::Running {
             return Ok(Usage::default());
@@ -289,11 +289,11 @@ impl Driver for Simulator {
     }
 
     async fn devices(&self, _: bool) -> Result<Vec<Device>, DriverError> {
-        Ok(lock(&self.shared.state).devices(&self.options.devices))
+        Ok(self.shared.state.lock().devices(&self.options.devices))
     }
 
     async fn mark_cleaned(&self, address: &str) -> Result<(), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let found = state.devices(&self.options.devices);
         state.ledger.mark_cleaned(address, &found)
     }
@@ -301,7 +301,7 @@ impl Driver for Simulator {
     /// Routed NICs have their assigned addresses. The others share one that is derived from the VM's id, so it is the
     /// same on every host and rarely collides.
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let domain = state.domain(vm)?;
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
         if domain.state != ObservedState::Running {
@@ -316,7 +316,7 @@ impl Driver for Simulator {
         vm: VmId,
         check: &HealthCheck,
     ) -> Result<CheckResult, DriverError> {
-        lock(&self.shared.state).passes(vm, check).map(CheckResult::simulated)
+        self.shared.state.lock().passes(vm, check).map(CheckResult::simulated)
     }
 
     async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {

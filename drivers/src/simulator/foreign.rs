@@ -8,7 +8,7 @@ use domain::{
 };
 
 use super::{
-    Simulator, lock,
+    Simulator,
     world::{Domain, HostState},
 };
 use crate::{ADOPTED_IMAGE, Adoptable, DriverError, ErrorKind, ForeignVm, LaunchSpec};
@@ -17,13 +17,13 @@ const NAME: &str = "legacy";
 
 impl Simulator {
     pub(super) fn foreign_domain(&self) -> Option<ForeignVm> {
-        let uuid = lock(&self.shared.state).foreign_vm?.to_string();
+        let uuid = self.shared.state.lock().foreign_vm?.to_string();
         Some(ForeignVm { name: NAME.to_owned(), uuid, running: true, ..ForeignVm::default() })
     }
 
     pub(super) fn adoptable_domain(&self, domain: &str) -> Result<Adoptable, DriverError> {
         let is_match = |vm: &VmId| domain == NAME || domain == vm.to_string();
-        let vm = lock(&self.shared.state).foreign_vm.filter(is_match);
+        let vm = self.shared.state.lock().foreign_vm.filter(is_match);
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {domain}"));
         let vm = vm.ok_or_else(missing)?;

@@ -14,7 +14,7 @@ use domain::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Simulator, lock,
+    Simulator,
     world::{Domain, HostState, abort_on_error},
 };
 use crate::{DriverError, ErrorKind, Guard};
@@ -102,7 +102,7 @@ impl Guard for Simulator {
         &self,
         Renewal { lease, requested_at, ttl }: Renewal,
     ) -> Result<FencingLevel, DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         let expires_at = deadline(requested_at, ttl);
         let guard_lease = match state.guard_lease {
@@ -120,7 +120,7 @@ impl Guard for Simulator {
     }
 
     async fn kill_all(&self) -> Result<(), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         state.kill_guests(|_, _| true, since_boot());
         if let Some(guard_lease) = state.guard_lease {
@@ -130,7 +130,7 @@ impl Guard for Simulator {
     }
 
     async fn limit_vms(&self, until: Duration, vms: &[VmId]) -> Result<(), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         for vm in vms {
             let deadline = state.vm_deadlines.entry(*vm).or_default();
@@ -141,7 +141,7 @@ impl Guard for Simulator {
     }
 
     async fn retain_limits(&self, vms: &[VmId]) -> Result<(), DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         state.vm_deadlines.retain(|vm, _| vms.contains(vm));
         state.persist_vm_deadlines();

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use domain::id::VmId;
 
-use super::{Simulator, lock, world::HostState};
+use super::{Simulator, world::HostState};
 use crate::{
     DriverError, ErrorKind,
     guest_access::{
@@ -140,7 +140,7 @@ impl Guest {
 #[async_trait]
 impl GuestAccess for Simulator {
     async fn ssh_socket(&self, vm: VmId) -> Result<SshSocket, DriverError> {
-        if !lock(&self.shared.state).running_guest(vm)?.has_ssh {
+        if !self.shared.state.lock().running_guest(vm)?.has_ssh {
             return Ok(SshSocket::Unavailable("a simulated guest has no SSH server".to_owned()));
         }
         let socket = offer_socket(&std::env::temp_dir(), |stream| async move {
@@ -152,7 +152,7 @@ impl GuestAccess for Simulator {
     }
 
     async fn call_agent(&self, vm: VmId, action: AgentAction) -> Result<AgentResult, DriverError> {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let guest = state.running_guest(vm)?;
         if !guest.has_agent {
             return Ok(AgentResult::Unavailable("no agent runs in the guest".to_owned()));

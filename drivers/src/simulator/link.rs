@@ -22,7 +22,6 @@ use tokio::{
 };
 
 use super::{
-    lock,
     migration::{HOSTS, SharedHost, boot_of, transient},
     world::Domain,
 };
@@ -83,7 +82,7 @@ impl TargetConnection {
             request(&mut stream, &vm).await?;
             return Ok(TargetConnection::Remote(stream));
         }
-        if let Some(target) = lock(&HOSTS).get(address).and_then(Weak::upgrade) {
+        if let Some(target) = HOSTS.lock().get(address).and_then(Weak::upgrade) {
             target.set_incoming(vm);
             return Ok(TargetConnection::InProcess(target));
         }
@@ -163,7 +162,7 @@ pub(super) async fn serve(host: Arc<SharedHost>, listener: TcpListener) -> io::R
 pub async fn receive_guest(byte_stream: Box<dyn ByteStream>) -> io::Result<()> {
     let mut stream = BufStream::new(byte_stream);
     let address: String = serde_json::from_str(&read_line_timed(&mut stream).await?)?;
-    let host = lock(&HOSTS).get(&address).and_then(Weak::upgrade);
+    let host = HOSTS.lock().get(&address).and_then(Weak::upgrade);
     let Some(host) = host else {
         return write_line(&mut stream, "the target host no longer exists").await;
     };
@@ -210,7 +209,7 @@ impl SharedHost {
     }
 
     fn transition(&self, vm: VmId, from: ObservedState, to: ObservedState) {
-        let mut host_state = lock(&self.state);
+        let mut host_state = self.state.lock();
         if let Some(domain) = host_state.domains.get_mut(&vm).filter(|domain| domain.state == from)
         {
             domain.state = to;
@@ -220,7 +219,7 @@ impl SharedHost {
 
     /// Stores an arrived guest, which stays paused until it is resumed.
     fn store_arrived(&self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
-        let mut host_state = lock(&self.state);
+        let mut host_state = self.state.lock();
         host_state.enforce_deadline();
         let domain = host_state
             .domains

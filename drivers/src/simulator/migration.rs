@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, Weak,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -16,12 +16,12 @@ use domain::{
     instance::{EndReason, MigrationEndpoint, ObservedState},
     operation::Progress,
 };
+use parking_lot::Mutex;
 use tokio::sync::{broadcast, watch};
 
 use super::{
     Call, Simulator,
     link::{PeerConnector, TargetConnection},
-    lock,
     world::{Domain, HostState},
 };
 use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
@@ -57,7 +57,7 @@ impl SharedHost {
         let state = Mutex::new(HostState { changes: Some(changes.clone()), ..state });
         let shared = Arc::new(SharedHost { state, changes, address });
         if is_local {
-            lock(&HOSTS).insert(shared.address.clone(), Arc::downgrade(&shared));
+            HOSTS.lock().insert(shared.address.clone(), Arc::downgrade(&shared));
         }
         shared
     }
@@ -69,7 +69,7 @@ impl SharedHost {
 
 impl Drop for SharedHost {
     fn drop(&mut self) {
-        lock(&HOSTS).remove(&self.address);
+        HOSTS.lock().remove(&self.address);
     }
 }
 
@@ -110,7 +110,7 @@ pub(super) fn transient(reason: &str) -> DriverError {
 async fn run_migration(from: Arc<SharedHost>, params: MigrationParams) {
     let (vm, job) = (params.vm, params.job.clone());
     let result = copy_and_hand_over(&from, params).await;
-    lock(&from.state).migrations.remove(&vm);
+    from.state.lock().migrations.remove(&vm);
     from.notify(vm);
     job.ended.send_replace(Some(result));
 }
@@ -121,7 +121,7 @@ async fn copy_and_hand_over(from: &SharedHost, params: MigrationParams) -> Resul
     let mut link = TargetConnection::open(connector.as_deref(), &address, vm).await?;
     for round in 1..=ROUNDS {
         tokio::time::sleep(Duration::from_millis(migration_ms / u64::from(ROUNDS))).await;
-        let mut progress = lock(&job.progress);
+        let mut progress = job.progress.lock();
         progress.rounds = round;
         progress.remaining_bytes = progress.total_bytes / u64::from(round + 1);
     }
@@ -154,7 +154,7 @@ impl SharedHost {
         if job.aborted.load(Ordering::SeqCst) {
             return Err(transient("the migration was aborted"));
         }
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.enforce_deadline();
         let guest = state.domains.get_mut(&vm).filter(|guest| job.can_send(guest.state));
         let Some(guest) = guest else { return Err(transient("the guest no longer exists")) };
@@ -167,7 +167,7 @@ impl SharedHost {
     /// Ends the handover. After a failure the guest resumes here, which is safe because a copy on the target stays
     /// paused.
     fn end_handover(&self, vm: VmId, fence: Fence, has_left: bool) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.enforce_deadline();
         let Some(guest) = state.domains.get_mut(&vm).filter(|guest| guest.leaving) else { return };
         guest.leaving = false;
@@ -244,8 +244,8 @@ impl Migration for Simulator {
     }
 
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        let job = lock(&self.shared.state).migrations.get(&vm).cloned();
-        Ok(job.map(|job| *lock(&job.progress)))
+        let job = self.shared.state.lock().migrations.get(&vm).cloned();
+        Ok(job.map(|job| *job.progress.lock()))
     }
 
     async fn ping_agent(&self, _: VmId) -> Result<Option<bool>, DriverError> {

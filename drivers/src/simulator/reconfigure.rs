@@ -6,7 +6,7 @@ use domain::{
     operation::Progress,
 };
 
-use super::{Call, Simulator, conflict, lock};
+use super::{Call, Simulator, conflict};
 use crate::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 
 /// Simulated disks have no content, so changes are only recorded.
@@ -40,7 +40,7 @@ impl Reconfigure for Simulator {
         if let Some(kind) = self.faults().take(Call::RemoveVolume) {
             return Err(DriverError::new(kind, "injected into RemoveVolume"));
         }
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.enforce_deadline();
         let mut guests = state.domains.values().filter(|domain| domain.is_executing());
         match guests.find(|domain| domain.volumes.contains(files)) {

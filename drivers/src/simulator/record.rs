@@ -4,8 +4,7 @@
 
 use std::{
     collections::BTreeMap,
-    fs::File,
-    io::{self, Write},
+    io,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -17,6 +16,7 @@ use domain::{
     id::VmId,
     instance::{EndReason, ObservedState},
 };
+use plumbing::{Durability, Replacement};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{guard::GuardLease, transfer::StoredReplicas, world::Domain};
@@ -242,15 +242,14 @@ impl Records {
     /// Raises a fence durably. Must precede any action under that fence.
     pub(super) fn raise_fence(&mut self, vm: VmId, fence: Fence) -> io::Result<()> {
         let path = self.directories.durable.join(vm.to_string());
-        let temporary = path.with_extension("new");
-        let mut file = File::create(&temporary)?;
-        writeln!(file, "{}", fence.as_u64())?;
-        if InjectedBug::UnsyncedFence.is_active() {
-            return std::fs::rename(&temporary, &path);
-        }
-        file.sync_data()?;
-        std::fs::rename(&temporary, &path)?;
-        File::open(&self.directories.durable)?.sync_all()
+        let durability = if InjectedBug::UnsyncedFence.is_active() {
+            Durability::Volatile
+        } else {
+            Durability::Full
+        };
+        Replacement::new(&path, durability)
+            .temporary(path.with_extension("new"))
+            .write(format!("{}\n", fence.as_u64()).as_bytes())
     }
 
     /// Records that a call is about to run under this fence.
@@ -317,9 +316,7 @@ impl Records {
 
 /// Replaces a file atomically.
 fn replace_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let temporary = path.with_extension("new");
-    std::fs::write(&temporary, bytes)?;
-    std::fs::rename(temporary, path)
+    Replacement::new(path, Durability::Volatile).temporary(path.with_extension("new")).write(bytes)
 }
 
 /// Simulates a power loss of a host whose driver is not running: its guests end, and its guard forgets all deadlines.

@@ -15,7 +15,7 @@ use domain::{
 };
 
 use super::{
-    Simulator, lock,
+    Simulator,
     world::{Domain, HostState, abort_on_error},
 };
 use crate::{
@@ -26,13 +26,13 @@ use crate::{
 impl Simulator {
     /// Hides a VM's disks, like an unmounted file system, or restores them.
     pub fn hide_disks(&self, vm: VmId, hidden: bool) {
-        let vms = &mut lock(&self.shared.state).hidden_disks;
+        let vms = &mut self.shared.state.lock().hidden_disks;
         let _ = if hidden { vms.insert(vm) } else { vms.remove(&vm) };
     }
 
     /// Fills the host's disk, which pauses all running guests, or frees it again.
     pub fn set_disk_full(&self, full: bool) {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.is_disk_full = full;
         let runs = state.domains.iter().filter(|(_, domain)| full && domain.is_executing());
         let halted: Vec<VmId> = runs.map(|(vm, _)| *vm).collect();
@@ -49,14 +49,14 @@ impl Simulator {
     /// The disk and each pool are as large as the host's disk.
     pub(super) fn disk_space(&self) -> DiskUsage {
         let size_mib = self.options.capacity.disk_mib;
-        let free_mib = if lock(&self.shared.state).is_disk_full { 0 } else { size_mib };
+        let free_mib = if self.shared.state.lock().is_disk_full { 0 } else { size_mib };
         let space = FileSystemUsage { size_mib, free_mib };
         let pools = self.options.pools.values().map(|pool| (*pool, space));
         DiskUsage { disk: Some(space), pools: pools.collect(), ..DiskUsage::default() }
     }
 
     pub(super) fn ownership(&self) -> Result<Ownership, DriverError> {
-        match &lock(&self.shared.state).records {
+        match &self.shared.state.lock().records {
             None => Ok(Ownership::Stateless),
             Some(records) => {
                 owner::read(&records.directories.durable).map_err(|error| owner_file_error(&error))
@@ -65,7 +65,7 @@ impl Simulator {
     }
 
     pub(super) fn write_owner(&self, owner: &Owner) -> Result<(), DriverError> {
-        match &lock(&self.shared.state).records {
+        match &self.shared.state.lock().records {
             None => Ok(()),
             Some(records) => owner::write(&records.directories.durable, owner)
                 .map_err(|error| owner_file_error(&error)),
@@ -73,7 +73,7 @@ impl Simulator {
     }
 
     pub(super) fn list_orphans(&self, placed: &BTreeSet<VmId>) -> Vec<Orphan> {
-        let state = lock(&self.shared.state);
+        let state = self.shared.state.lock();
         let unplaced = state.domains.iter().filter(|(vm, _)| !placed.contains(vm));
         let unplaced = unplaced.map(|(vm, domain)| Orphan {
             id: vm.to_string(),
@@ -85,7 +85,7 @@ impl Simulator {
     }
 
     pub(super) fn remove_orphan(&self, id: &str) {
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         state.orphans.remove(id);
         state.persist_orphans();
     }

@@ -5,7 +5,7 @@ use std::{path::PathBuf, sync::Arc};
 use domain::instance::{EndReason, ObservedState};
 use tokio::net::UnixStream;
 
-use super::{SharedHost, lock};
+use super::SharedHost;
 use crate::{
     DriverError, ErrorKind, LaunchSpec,
     guest_access::offer_socket,
@@ -69,7 +69,7 @@ fn change(
     is_expected: impl Fn(ObservedState) -> bool,
     to: ObservedState,
 ) -> Result<(), DriverError> {
-    let mut state = lock(&host.state);
+    let mut state = host.state.lock();
     let domain = state.domain(launch.vm)?;
     if !is_expected(domain.state) {
         return Err(DriverError::new(

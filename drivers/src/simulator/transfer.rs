@@ -15,7 +15,7 @@ use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Call, Simulator, lock,
+    Call, Simulator,
     world::{HostState, abort_on_error},
 };
 use crate::{
@@ -65,7 +65,7 @@ impl Simulator {
 impl Transfers for Simulator {
     /// Simulated layers are merged at once, so only missing disks fail.
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        lock(&self.shared.state).check_disks_exist(launch)
+        self.shared.state.lock().check_disks_exist(launch)
     }
 
     async fn read_changes(
@@ -75,7 +75,7 @@ impl Transfers for Simulator {
         mut cursor: Vec<u8>,
     ) -> Result<Vec<u8>, DriverError> {
         self.check_fault(Call::ReadChanges)?;
-        let state = lock(&self.shared.state);
+        let state = self.shared.state.lock();
         let domain = state.domains.get(&launch.vm);
         let busy = |message| Err(DriverError::new(ErrorKind::Conflict, message));
         let has_orphan = || state.orphans.values().any(|it| it.vm == launch.vm.to_string());
@@ -109,7 +109,7 @@ impl Transfers for Simulator {
         chunk: Vec<u8>,
     ) -> Result<Option<Vec<u8>>, DriverError> {
         self.check_fault(Call::WriteChanges)?;
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         if state.is_disk_full {
             return Err(DriverError::new(ErrorKind::Capacity, "the host's disk is full"));
         }
@@ -137,7 +137,7 @@ impl Transfers for Simulator {
     ) -> Result<Blocks, DriverError> {
         const LENGTH: u32 = 1 << 19;
         self.check_fault(Call::ReadChanges)?;
-        let mut state = lock(&self.shared.state);
+        let mut state = self.shared.state.lock();
         let existing = &state.domain(launch.vm)?.layers;
         if [layers.0, layers.1].iter().any(|it| *it != Layer::FIRST && !existing.contains(it)) {
             return Err(missing("a layer of the VM"));
@@ -160,7 +160,7 @@ impl Transfers for Simulator {
         _: Blocks,
     ) -> Result<(), DriverError> {
         self.check_fault(Call::WriteChanges)?;
-        if lock(&self.shared.state).is_disk_full {
+        if self.shared.state.lock().is_disk_full {
             return Err(DriverError::new(ErrorKind::Capacity, "the host's disk is full"));
         }
         let Part::Disk(disk) = part else { return Ok(()) };
@@ -177,7 +177,7 @@ impl Transfers for Simulator {
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {
-        lock(&self.shared.state).remove_replica(vm, number);
+        self.shared.state.lock().remove_replica(vm, number);
         Ok(())
     }
 
@@ -188,7 +188,7 @@ impl Transfers for Simulator {
         keep: bool,
     ) -> Result<(), DriverError> {
         let ReleaseRequest { vm, project, name, reason } = request.clone();
-        let (mut state, id) = (lock(&self.shared.state), volume_orphan_id(vm, copy));
+        let (mut state, id) = (self.shared.state.lock(), volume_orphan_id(vm, copy));
         if keep {
             let orphan =
                 Orphan { id, vm: vm.to_string(), project, name, reason, ..Orphan::default() };

@@ -1,13 +1,9 @@
 //! Facts about the current call, mostly for the audit trail. Its steps add them as they learn them.
 
-use std::{
-    collections::BTreeSet,
-    net::IpAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeSet, net::IpAddr, sync::Arc, time::Duration};
 
 use domain::{audit::Origin, id::CredentialId, name::Name};
+use parking_lot::{Mutex, MutexGuard};
 use proto::v1;
 
 /// A call in progress.
@@ -46,7 +42,7 @@ impl Call {
     }
 
     pub(super) fn facts(&self) -> MutexGuard<'_, Facts> {
-        self.facts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.facts.lock()
     }
 
     /// Runs a future as this call.

@@ -10,7 +10,7 @@ mod sign_in;
 pub(super) use session::CallerIdentity;
 pub(super) use sign_in::credential_name;
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use domain::{
     envelope::{Command, Outcome, Request},
@@ -18,6 +18,7 @@ use domain::{
     id::{Digest, NodeId, VmId},
     principal::Principal,
 };
+use parking_lot::Mutex;
 use raft_store::{Consistency, Download, ProposeError, Status as Group, Store, View};
 use tokio::sync::watch;
 use tonic::Status;

@@ -7,7 +7,7 @@ use std::{
     collections::BTreeMap,
     path::PathBuf,
     pin::{Pin, pin},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -15,6 +15,7 @@ use actors::LocalHost;
 use domain::{host::Capability, id::VmId, instance::Instance, limit::truncate_to, vm::Vm};
 use drivers::guest_access::SshSocket;
 use futures_util::{Stream, StreamExt, future::BoxFuture, stream};
+use parking_lot::Mutex;
 use proto::{v1, v1::consoles_client::ConsolesClient};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -158,7 +159,7 @@ pub(super) struct Permit {
 
 impl GuestConnections {
     pub(super) fn acquire(&self, vm: VmId, channel: GuestChannel) -> Result<Permit, Status> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         let (total, in_use) = (all.values().sum::<usize>(), all.get(&(vm, channel)).copied());
         let (in_use, (limit, refusal)) = (in_use.unwrap_or_default(), channel.limit());
         if in_use >= limit {
@@ -175,7 +176,7 @@ impl GuestConnections {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut all = self.connections.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.connections.0.lock();
         if let Some(count) = all.get_mut(&self.target) {
             *count -= 1;
             if *count == 0 {

@@ -1,11 +1,9 @@
 //! Limits open uploads, watches and change streams on a node. One project gets a quarter of them at most.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{limit, name::Name};
+use parking_lot::{Mutex, MutexGuard};
 use tonic::{Code, Status};
 
 use super::{auth::Caller, errors};
@@ -57,7 +55,7 @@ impl PermitPool {
     }
 
     fn in_use(&self) -> MutexGuard<'_, BTreeMap<Option<Name>, u32>> {
-        self.in_use.lock().unwrap_or_else(PoisonError::into_inner)
+        self.in_use.lock()
     }
 }
 

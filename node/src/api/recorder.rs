@@ -1,14 +1,11 @@
 //! Records accesses, and refusals that do not reach the log, in this node's chain. A record is synced before the
 //! response. Its repetitions are only counted, and written once a minute.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result};
 use domain::{Feature, audit::Record, limit::truncate_to, vm::Vm};
+use parking_lot::{Mutex, MutexGuard};
 use raft_store::Store;
 use tonic::{Code, Status};
 
@@ -47,7 +44,7 @@ impl Recorder {
     }
 
     fn minute(&self) -> MutexGuard<'_, Minute> {
-        self.minute.lock().unwrap_or_else(PoisonError::into_inner)
+        self.minute.lock()
     }
 
     /// Begins the record of a call. Also returns whether its caller has emergency access. `None` before protocol 7.

@@ -1,16 +1,13 @@
 //! Forwarding of calls that only a host's own node can serve. Any other node forwards them with the caller's
 //! credential, one hop at most.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use actors::LocalHost;
 use client::Client;
 use domain::{id::HostId, limit, node::Node};
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 use raft_store::identity;
 use tonic::{
     Code, Request, Status,
@@ -101,7 +98,7 @@ impl Api {
 
     /// Returns the cached client for an address. It reconnects by itself.
     fn cached_client(&self, address: &str) -> Result<Client, client::Error> {
-        let mut cache = self.peer_client_cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.peer_client_cache.lock();
         let ca_pem = self.files.authority.client_pem();
         if let Some(client) = cache.get(address).filter(|client| client.ca_pem() == ca_pem) {
             return Ok(client.clone());

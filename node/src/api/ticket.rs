@@ -3,11 +3,12 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use domain::id::{Digest, VmId};
+use parking_lot::Mutex;
 use proto::{convert::invalid, v1};
 use tonic::{Request, Response, Status, metadata::MetadataMap};
 
@@ -45,7 +46,7 @@ pub(crate) struct Tickets(Arc<Mutex<BTreeMap<Digest, (Instant, Ticket)>>>);
 
 impl Tickets {
     fn issue(&self, ticket: Ticket, now: Instant) -> Result<String, Status> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         all.retain(|_, (expiry, _)| *expiry > now);
         let principal = &ticket.caller.principal;
         let caller_tickets =
@@ -61,7 +62,7 @@ impl Tickets {
 
     /// Consumes a ticket. `None` if it is unknown or expired.
     pub(super) fn redeem(&self, secret: &str, now: Instant) -> Option<Ticket> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         let (expiry, ticket) = all.remove(&Digest::sha256(secret.as_bytes()))?;
         (expiry > now).then_some(ticket)
     }

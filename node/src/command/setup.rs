@@ -1,9 +1,8 @@
 //! Reads or generates the configuration for `init` and `join`.
 
 use std::{
-    io::{self, Write},
+    io,
     net::{IpAddr, SocketAddr},
-    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
 };
 
@@ -18,6 +17,7 @@ use novacron::{
     },
     data_directory, doctor, files, managed_tls,
 };
+use plumbing::{Durability, Replacement};
 
 use super::{ConfigFile, service};
 
@@ -279,15 +279,7 @@ async fn check_machine(config: &Config, hint: &str) -> Result<()> {
 
 /// Writes a file atomically. A partial file would block the next attempt.
 pub(super) fn write_atomically(path: &Path, mode: u32, text: &str) -> io::Result<()> {
-    let mut temporary = path.as_os_str().to_owned();
-    temporary.push(format!(".{}", std::process::id()));
-    let temporary = Path::new(&temporary);
-    let mut file =
-        std::fs::OpenOptions::new().create_new(true).write(true).mode(mode).open(temporary)?;
-    let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
-    written
-        .and_then(|()| std::fs::rename(temporary, path))
-        .inspect_err(|_| drop(std::fs::remove_file(temporary)))
+    Replacement::new(path, Durability::Content).concurrent().mode(mode).write(text.as_bytes())
 }
 
 /// Creates a file's parent directories.

@@ -3,10 +3,11 @@
 use std::{path::Path, time::Duration};
 
 use cli::Finding;
-use drivers::pool::with_deadline;
+use plumbing::with_deadline;
 
 /// The size of a qcow2 cluster. A larger record is read and written whole for each of the guest's writes.
 const RECORD_BYTES_MAX: u64 = 64 << 10;
+const TIMEOUT: Duration = Duration::from_secs(10);
 const THIN_FIELDS: &str = "lv_dm_path,vg_name,lv_name,pool_lv,lv_size,data_percent";
 
 /// Runs a command, whose words are separated by spaces, with a last argument. Returns its output if it succeeds.
@@ -16,12 +17,9 @@ type Run<'a> = &'a dyn Fn(&str, &str) -> Option<String>;
 pub(super) fn check_file_system(check: &str, directory: &Path, reserved_mib: u64) -> Vec<Finding> {
     let run = |line: &str, last: &str| {
         let mut words = line.split(' ');
-        let output = with_deadline(words.next()?, Duration::from_secs(10))
-            .args(words)
-            .arg(last)
-            .env("LC_ALL", "C")
-            .output()
-            .ok()?;
+        let mut command = with_deadline(words.next()?, TIMEOUT);
+        command.args(words).arg(last).env("LC_ALL", "C");
+        let output = plumbing::run(&mut command, TIMEOUT).ok()?;
         output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
     };
     findings(check, &directory.to_string_lossy(), reserved_mib, &run)

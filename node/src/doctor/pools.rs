@@ -41,6 +41,8 @@ pub(super) fn check_pool(check: &str, location: &str) -> Vec<Finding> {
 
 fn qemu_has_rbd() -> bool {
     // The options of a driver are listed only if its module can be loaded.
-    let help = Command::new("qemu-img").args(["create", "-f", "rbd", "-o", "help"]).output();
+    let mut command = Command::new("qemu-img");
+    command.args(["create", "-f", "rbd", "-o", "help"]);
+    let help = plumbing::run(&mut command, drivers::pool::ceph::TIMEOUT);
     help.is_ok_and(|help| help.status.success())
 }

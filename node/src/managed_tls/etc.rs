@@ -1,14 +1,15 @@
 //! libvirt's and QEMU's files in /etc. The node changes none of them if an admin has made one.
 
 use std::{
-    fs::{File, OpenOptions, Permissions},
+    fs::Permissions,
     io::{self, Write},
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context, Result, bail};
 use domain::id::NodeId;
+use plumbing::{Durability, Replacement};
 
 use super::certificates::{Issuer, Program};
 use crate::data_directory::{QEMU_GROUP, group_id};
@@ -193,13 +194,14 @@ fn replace(path: &Path, text: &str, mode: u32, group: Option<u32>) -> io::Result
         // QEMU must traverse it, whatever the umask is.
         std::fs::set_permissions(directory, Permissions::from_mode(0o755))?;
     }
-    let temporary = path.with_extension("novacron-new");
-    let mut file =
-        OpenOptions::new().create(true).truncate(true).write(true).mode(0o600).open(&temporary)?;
-    std::os::unix::fs::fchown(&file, None, group)?;
-    file.set_permissions(Permissions::from_mode(mode))?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    std::fs::rename(&temporary, path)?;
-    File::open(directory)?.sync_all()
+
+    // The file is private until it has its group.
+    let replacement = Replacement::new(path, Durability::Full)
+        .temporary(path.with_extension("novacron-new"))
+        .mode(0o600);
+    Ok(replacement.write_with(|file| {
+        std::os::unix::fs::fchown(&*file, None, group)?;
+        file.set_permissions(Permissions::from_mode(mode))?;
+        file.write_all(text.as_bytes())
+    })?)
 }

@@ -1,12 +1,9 @@
 //! OpenID Connect discovery: the endpoints and signing keys of identity providers.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use jsonwebtoken::jwk::Jwk;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::time::Instant;
 
@@ -95,7 +92,7 @@ pub(super) struct ConfigurationCache(Mutex<BTreeMap<String, CacheSlot>>);
 
 impl ConfigurationCache {
     fn slot(&self, url: &str) -> CacheSlot {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         all.entry(url.to_owned()).or_default().clone()
     }
 

@@ -3,10 +3,11 @@
 use std::{
     fmt,
     path::{Path, PathBuf},
-    sync::{Arc, PoisonError, RwLock},
+    sync::Arc,
 };
 
 use anyhow::{Context, Result};
+use parking_lot::RwLock;
 use raft_store::identity;
 use rustls::{
     client::verify_server_name,
@@ -54,14 +55,14 @@ impl ApiCertificates {
     }
 
     fn own(&self) -> Option<(Arc<CertifiedKey>, i64)> {
-        self.own.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.own.read().clone()
     }
 
     /// Reads the admin's files again. After an error the last certificate stays in use.
     pub(super) fn reload(&self) -> Result<()> {
         let Some((certificate, key)) = &self.paths else { return Ok(()) };
         let pair = read_certificate(certificate, key)?;
-        *self.own.write().unwrap_or_else(PoisonError::into_inner) = Some(pair);
+        *self.own.write() = Some(pair);
         Ok(())
     }
 

@@ -18,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -28,6 +28,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
 use guard::{FencingLevel, Renewal, Request, TIMEOUT, deadline, may_pet, since_boot};
 use guests::{Guests, KilledProcess};
+use parking_lot::Mutex;
 use record::{HeldLease, LeaseFile};
 use rustix::{
     mm::{MlockAllFlags, mlockall},
@@ -139,7 +140,7 @@ struct Guard {
 
 impl Guard {
     fn held(&self) -> Option<HeldLease> {
-        *self.held.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.held.lock()
     }
 
     /// Runs the self-test, arms the watchdog and opens the socket.
@@ -310,7 +311,7 @@ impl Guard {
             ensure!(renews, "cannot record the lease: {error}");
             log(&format!("cannot record the renewed lease: {error}"));
         }
-        *self.held.lock().unwrap_or_else(PoisonError::into_inner) = Some(next);
+        *self.held.lock() = Some(next);
         Ok(if next.has_watchdog { FencingLevel::Watchdog } else { FencingLevel::Guard }.as_str())
     }
 
@@ -318,7 +319,7 @@ impl Guard {
     fn dismiss(&self) -> Result<&'static str> {
         self.vms.retain(&[]).context("cannot remove the VMs' deadlines")?;
         self.record.clear().context("cannot remove the recorded lease")?;
-        *self.held.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.held.lock() = None;
         log("this guard is no longer in use: guests are left alone");
         Ok("")
     }

@@ -6,6 +6,8 @@ use std::{
     time::Duration,
 };
 
+use plumbing::{Durability, Replacement};
+
 /// The current lease and the deadline until which guests may run, as time since boot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct HeldLease {
@@ -70,9 +72,7 @@ impl LeaseFile {
         let has_watchdog = if held.has_watchdog { " watched" } else { "" };
         let (boot, lease, until_ns) = (&self.boot, held.lease, held.until.as_nanos());
         let text = format!("{boot} {lease} {until_ns} {kill_all}{has_watchdog}\n");
-        let temporary = self.path.with_extension("tmp");
-        std::fs::write(&temporary, text)?;
-        std::fs::rename(&temporary, &self.path)
+        Replacement::new(&self.path, Durability::Volatile).write(text.as_bytes())
     }
 }
 

@@ -4,9 +4,11 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io::{Error, ErrorKind, Result},
     path::PathBuf,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
+
+use parking_lot::{Mutex, MutexGuard};
+use plumbing::{Durability, Replacement};
 
 use crate::record::boot_id;
 
@@ -38,7 +40,7 @@ impl VmDeadlines {
     }
 
     fn lock(&self) -> MutexGuard<'_, Deadlines> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock()
     }
 
     /// Returns the VMs whose deadlines match.
@@ -64,9 +66,8 @@ impl VmDeadlines {
     /// Writes the file without the lock, so that a slow disk cannot delay a kill.
     fn store(&self, next: Deadlines) -> Result<()> {
         let lines = next.iter().map(|(vm, until)| format!("{vm} {}\n", until.as_nanos()));
-        let temporary = self.path.with_extension("tmp");
-        std::fs::write(&temporary, format!("{}\n{}", self.boot, lines.collect::<String>()))?;
-        std::fs::rename(&temporary, &self.path)?;
+        let text = format!("{}\n{}", self.boot, lines.collect::<String>());
+        Replacement::new(&self.path, Durability::Volatile).write(text.as_bytes())?;
         *self.lock() = next;
         Ok(())
     }

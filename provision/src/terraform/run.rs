@@ -1,12 +1,10 @@
 //! The changes that one run of Terraform has planned so far. It plans a resource after those that it depends on, but
 //! tells the provider of each alone, while the cluster has none of their changes yet.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::BTreeMap;
 
 use client::Error;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{Kind, Values, mentions, text};
 
@@ -35,7 +33,7 @@ fn key(kind: &'static Kind, object: &Values) -> Key {
 
 impl Run {
     fn objects(&self) -> MutexGuard<'_, BTreeMap<Key, Fate>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn record(&self, kind: &'static Kind, object: &Values, fate: Fate) {

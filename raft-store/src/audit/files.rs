@@ -9,6 +9,7 @@ use std::{
 };
 
 use domain::audit::{CHAIN_BYTES_MAX, Head, Line, RETENTION_MS, Record};
+use plumbing::{Durability, Replacement};
 
 use super::Filter;
 
@@ -249,12 +250,11 @@ impl ChainFiles {
         });
         let text = lines[lines.len() - proved.count()..].join("\n") + "\n";
         let Some(segment) = Segment::of(&text) else { return Ok(false) };
-        let (first, temporary) = (expected.number + 1, self.listing.directory.join("fetched.tmp"));
+        let first = expected.number + 1;
         self.create_directory()?;
-        let mut file = File::create(&temporary)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_data()?;
-        fs::rename(temporary, self.listing.path(first))?;
+        Replacement::new(&self.listing.path(first), Durability::Content)
+            .temporary(self.listing.directory.join("fetched.tmp"))
+            .write(text.as_bytes())?;
         self.listing.segments.insert(first, segment);
         self.sync_directories().map(|()| true)
     }

@@ -6,7 +6,7 @@ use domain::{audit::Chain, id::NodeId};
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
-use super::{Filter, Trail, lock};
+use super::{Filter, Trail};
 use crate::{
     Store,
     store::Core,
@@ -102,7 +102,7 @@ impl Store {
             let head = view.state.audit_head;
             let gaps = self.core.with_trail(move |trail| {
                 trail.flush()?;
-                Ok(lock(&trail.changes).gaps(head, wall_ms()))
+                Ok(trail.changes.lock().gaps(head, wall_ms()))
             });
             let mut peers: Vec<NodeId> =
                 view.state.nodes.keys().copied().filter(|it| *it != self.node()).collect();
@@ -113,7 +113,7 @@ impl Store {
                     let lines =
                         self.core.read_audit(*peer, Chain::Changes, Query::UpTo(gap.last.number));
                     let lines = lines.await.unwrap_or_default();
-                    if self.core.with_trail(move |it| lock(&it.changes).fill(gap, &lines)).await? {
+                    if self.core.with_trail(move |it| it.changes.lock().fill(gap, &lines)).await? {
                         return Ok(true);
                     }
                 }

@@ -2,10 +2,11 @@
 
 use std::{
     path::PathBuf,
-    sync::{Arc, Mutex, mpsc},
+    sync::{Arc, mpsc},
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::{
@@ -72,9 +73,7 @@ impl Copier {
     pub(crate) fn stop(&self) {
         const TIMEOUT: Duration = Duration::from_secs(2);
         let _ = self.stop.send(());
-        if let Ok(ended) = self.ended.lock() {
-            let _ = ended.recv_timeout(TIMEOUT);
-        }
+        let _ = self.ended.lock().recv_timeout(TIMEOUT);
     }
 }
 
@@ -87,7 +86,7 @@ impl Copier {
 
     /// Whether the thread has closed sled, for which `stop` waits only briefly.
     pub(crate) fn has_ended(&self) -> bool {
-        self.ended.lock().unwrap().try_recv() == Err(mpsc::TryRecvError::Disconnected)
+        self.ended.lock().try_recv() == Err(mpsc::TryRecvError::Disconnected)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::{
     path::PathBuf,
     sync::{
-        Arc, Mutex, OnceLock,
+        Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -11,6 +11,7 @@ use std::{
 
 use domain::id::NodeId;
 use openraft::async_runtime::WatchReceiver;
+use parking_lot::Mutex;
 use tokio::{
     io::DuplexStream,
     sync::{mpsc, watch},

@@ -1,13 +1,11 @@
 //! Reads and their consistency levels.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use domain::Revision;
 use futures_util::future::BoxFuture;
 use openraft::ReadPolicy;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::{Store, core::Core, propose::retry_delays};
@@ -189,7 +187,7 @@ impl Core {
     /// Serves a read with bounded staleness from a recent read index. Its age counts from before it was requested.
     /// Receiving a heartbeat proves nothing about age.
     async fn read_max_age(&self, age: Duration, deadline: Instant) -> Result<Arc<View>, ReadError> {
-        let known = *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = *self.cached_read_index.0.lock();
         if let Some((requested_at, at)) = known
             && (self.environment.clocks.since_boot)().saturating_sub(requested_at) <= age
         {
@@ -201,8 +199,7 @@ impl Core {
         let requested_at = (self.environment.clocks.since_boot)();
         let at =
             self.read_index(deadline.min(Instant::now() + age.max(READ_INDEX_TIMEOUT_MIN))).await?;
-        *self.cached_read_index.0.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some((requested_at, at));
+        *self.cached_read_index.0.lock() = Some((requested_at, at));
         let view = self.await_entry(at, deadline).await?;
         if (self.environment.clocks.since_boot)().saturating_sub(requested_at) <= age {
             return Ok(view);

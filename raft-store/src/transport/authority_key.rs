@@ -1,6 +1,6 @@
 //! Passes the key of a new CA from node to node, since it must not be in the log.
 
-use std::{sync::PoisonError, time::Duration};
+use std::time::Duration;
 
 use domain::id::NodeId;
 use proto::peer::Frame;
@@ -26,15 +26,13 @@ pub(super) fn respond(
             "the caller's key is not the one it has joined with",
         ));
     }
-    Ok(wire::encode(&*core.authority_key.lock().unwrap_or_else(PoisonError::into_inner)))
+    Ok(wire::encode(&*core.authority_key.lock()))
 }
 
 impl Store {
     /// Sets the key, PEM, that members get from [`Store::fetch_authority_key`].
     pub fn offer_authority_key(&self, key_pem: &str) {
-        key_pem.clone_into(
-            &mut self.core.authority_key.lock().unwrap_or_else(PoisonError::into_inner),
-        );
+        key_pem.clone_into(&mut self.core.authority_key.lock());
     }
 
     /// Returns the key that a peer offers.

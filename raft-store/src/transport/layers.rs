@@ -1,6 +1,6 @@
 //! Carries the changes of disks between nodes, for replicas. The actors define the messages.
 
-use std::{sync::PoisonError, time::Duration};
+use std::time::Duration;
 
 use bytes::Bytes;
 use domain::id::NodeId;
@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_millis(domain::limit::DRIVER_CALL_MS_MA
 /// The most chunks that wait for the receiver.
 const QUEUED_MAX: usize = 64;
 
-pub(crate) type Inbox = std::sync::Mutex<Option<mpsc::Sender<IncomingChunk>>>;
+pub(crate) type Inbox = parking_lot::Mutex<Option<mpsc::Sender<IncomingChunk>>>;
 
 /// A chunk from a peer, which waits for the response.
 pub struct IncomingChunk {
@@ -38,7 +38,7 @@ impl IncomingChunk {
 /// Passes a peer's chunk to the receiver, and waits for its response.
 pub(super) async fn deliver(inbox: &Inbox, chunk: LayerChunk) -> Result<Frame, Status> {
     let (response, responded) = oneshot::channel();
-    let sender = inbox.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let sender = inbox.lock().clone();
     let incoming = IncomingChunk { header: chunk.header, data: chunk.data, response };
     let sent = sender.and_then(|sender| sender.try_send(incoming).ok());
     sent.ok_or_else(|| Status::unavailable("the node is starting, or busy with other replicas"))?;
@@ -50,7 +50,7 @@ impl Store {
     #[must_use]
     pub fn receive_layers(&self) -> mpsc::Receiver<IncomingChunk> {
         let (sender, receiver) = mpsc::channel(QUEUED_MAX);
-        *self.core.layer_inbox.lock().unwrap_or_else(PoisonError::into_inner) = Some(sender);
+        *self.core.layer_inbox.lock() = Some(sender);
         receiver
     }
 

@@ -1,15 +1,13 @@
 //! Authenticates peers and checks that they may take part.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
     codec,
     id::{ClusterId, NodeId},
 };
 use newtype_uuid::GenericUuid;
+use parking_lot::Mutex;
 use tonic::{Request, Status, metadata::MetadataValue};
 
 use super::{HELLO, LOST_DATA, REMOVED, header_of};
@@ -67,7 +65,7 @@ impl PeerAuth {
         if header.epoch != own_epoch && !has_no_state && !caller_just_joined {
             return Err(denied("the caller is in another recovery epoch"));
         }
-        let mut boots = self.boots.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut boots = self.boots.lock();
         let newest = boots.entry(node).or_default();
         if header.boots < *newest {
             return Err(denied("a newer process of the calling node has connected"));

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -11,6 +11,7 @@ use std::{
 
 use domain::{codec, id::NodeId};
 use openraft::raft::AppendEntriesRequest;
+use parking_lot::Mutex;
 use proto::peer::peer_client::PeerClient;
 use tokio::sync::{Notify, watch};
 use tonic::{
@@ -90,7 +91,7 @@ impl PeerPool {
         address: &str,
     ) -> PeerClient<Channel> {
         let key = (node, traffic);
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.channels.lock();
         let channel = match channels.get(&key) {
             Some((known, channel)) if known == address => channel.clone(),
             Some(_) | None => {
@@ -152,7 +153,7 @@ impl PeerPool {
 
     /// Returns the signal that a caller on `node` is waiting for the commit index.
     pub(super) fn commit_awaited(&self, node: NodeId) -> Arc<Notify> {
-        let mut commit_awaited = self.commit_awaited.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut commit_awaited = self.commit_awaited.lock();
         commit_awaited.entry(node).or_default().clone()
     }
 

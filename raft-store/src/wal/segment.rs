@@ -7,6 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use plumbing::{Durability, Replacement};
+
 /// An open segment.
 pub(super) struct Segment {
     pub(super) number: u64,
@@ -63,13 +65,9 @@ pub(super) fn create(directory: &Path, number: u64, capacity: u64) -> io::Result
         .find(|spare| spare.metadata().is_ok_and(|metadata| metadata.len() >= capacity));
     match spare {
         Some(spare) => std::fs::rename(spare, &target)?,
-        None => {
-            let temporary = directory.join("new.tmp");
-            let file = File::create(&temporary)?;
-            write_zeros(&file, capacity)?;
-            file.sync_all()?;
-            std::fs::rename(&temporary, &target)?;
-        }
+        None => Replacement::new(&target, Durability::Content)
+            .temporary(directory.join("new.tmp"))
+            .write_with(|file| write_zeros(file, capacity))?,
     }
     sync_directory(directory)?;
     open(directory, number, 0)

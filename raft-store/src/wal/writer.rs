@@ -7,12 +7,14 @@ use std::{
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::{
-        Arc, PoisonError, RwLock,
+        Arc,
         atomic::{AtomicU32, Ordering},
         mpsc,
     },
     time::Instant,
 };
+
+use parking_lot::RwLock;
 
 use super::{
     Index, Record, WalOptions, Write,
@@ -61,7 +63,7 @@ impl Writer {
         index: Arc<RwLock<Index>>,
         seal: Arc<AtomicU32>,
     ) -> io::Result<Writer> {
-        let last = index.read().unwrap_or_else(PoisonError::into_inner).last();
+        let last = index.read().last();
         let older_segments: BTreeMap<u64, u64> = segment::list(directory)?
             .into_iter()
             .filter(|number| *number < tail.segment)
@@ -195,7 +197,7 @@ impl Writer {
     /// Starts the next segment, large enough for a frame of `bytes`.
     fn rotate(&mut self, bytes: u64) -> io::Result<()> {
         const CHECKPOINT_BYTES: u64 = 1024;
-        let last = self.index.read().unwrap_or_else(PoisonError::into_inner).last();
+        let last = self.index.read().last();
         self.older_segments.insert(self.segment.number, last.map_or(0, |last| last.index));
         let capacity = self.options.segment_bytes.max(bytes + CHECKPOINT_BYTES);
         self.segment = segment::create(&self.directory, self.segment.number + 1, capacity)?;
@@ -205,7 +207,7 @@ impl Writer {
     /// Returns a checkpoint of the log's state, except for entries. The index may be ahead of the disk, but only by
     /// writes that follow immediately, in the same order.
     fn checkpoint(&self) -> Record {
-        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        let index = self.index.read();
         Record::Checkpoint {
             ballot: index.ballot,
             purged: index.purged,

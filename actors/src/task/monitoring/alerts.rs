@@ -5,7 +5,7 @@ mod receiver;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -18,6 +18,7 @@ use domain::{
     table::Resource,
 };
 use newtype_uuid::GenericUuid;
+use parking_lot::Mutex;
 use raft_store::Store;
 use tokio::{task::JoinHandle, time::Instant};
 
@@ -97,7 +98,7 @@ impl PeriodicTask for Alerts {
             self.deliveries.retain(|id, _| {
                 notifications.iter().any(|notification| notification.operation == *id)
             });
-            let mut delivered = self.delivered.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut delivered = self.delivered.lock();
             delivered.retain(|(_, alert), _| state.alerts.contains_key(alert));
             drop(delivered);
             for notification in notifications {
@@ -214,7 +215,7 @@ async fn deliver(
     let (mut accepted, mut failures) = (Vec::new(), Vec::new());
     for (number, receiver) in receivers.iter().enumerate() {
         let pending = payload.without(|alert| {
-            let delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
+            let delivered = delivered.lock();
             let last = delivered.get(&(number, alert.key()));
             alert.severity < receiver.min_severity
                 || last == Some(&(alert.state, alert.fired_wall_ms))
@@ -225,7 +226,7 @@ async fn deliver(
         match receiver.send(&pending, Some(pending.idempotency_key(operation))).await {
             Ok(()) => {
                 accepted.push(receiver.name.as_str());
-                let mut delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut delivered = delivered.lock();
                 delivered.extend(pending.alerts.iter().map(|(alert, _)| {
                     let key = (number, alert.key());
                     (key, (alert.state, alert.fired_wall_ms))

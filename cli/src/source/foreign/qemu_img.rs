@@ -4,11 +4,12 @@ use std::{
     fs::File,
     io::{self, Read, Seek},
     os::unix::fs::FileTypeExt,
-    process::{Child, Command, Stdio},
+    process::{Command, Stdio},
     time::Duration,
 };
 
 use anyhow::{Context, Result, bail};
+use plumbing::{COPY_TIMEOUT, Running};
 use serde_json::json;
 use tempfile::NamedTempFile;
 
@@ -18,16 +19,14 @@ use crate::progress::TransferBar;
 const PROGRAM: &str = "qemu-img";
 /// The largest file that nodes accept, bytes (1 TiB).
 const BYTES_MAX: u64 = 1 << 40;
-/// The polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
 /// The most bytes to read of its error output.
 const STDERR_BYTES_MAX: u64 = 4 << 10;
 
 /// Whether `qemu-img` can be run.
 pub(super) fn is_installed() -> bool {
     let mut version = Command::new(PROGRAM);
-    version.arg("--version").stdout(Stdio::null()).stderr(Stdio::null());
-    version.status().is_ok()
+    plumbing::run(version.arg("--version").stdin(Stdio::null()), VERSION_TIMEOUT).is_ok()
 }
 
 /// Returns the `json:` file name with which `qemu-img` opens the disk.
@@ -50,16 +49,6 @@ fn source(disk: &Extent, format: Format) -> Result<String> {
     Ok(format!("json:{source}"))
 }
 
-/// Kills the process on drop.
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// Converts a disk to a temporary qcow2 file. `check_cancelled` is polled, and its error cancels the work.
 pub(super) fn convert(
     name: &str,
@@ -73,8 +62,8 @@ pub(super) fn convert(
     let mut command = Command::new(PROGRAM);
     command.args(["convert", "-q", "-O", "qcow2"]).arg(source).arg(to.path());
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(stderr.try_clone()?);
-    let mut running = match command.spawn() {
-        Ok(child) => KillOnDrop(child),
+    let mut running = match Running::start(&mut command, COPY_TIMEOUT) {
+        Ok(running) => running,
         Err(error) if error.kind() == io::ErrorKind::NotFound => bail!(
             "{name} has to be converted to qcow2, and {PROGRAM} is not installed here: install the package qemu-utils \
              (Debian, Ubuntu) or qemu-img (Fedora, RHEL), and try again"
@@ -85,8 +74,8 @@ pub(super) fn convert(
     let mut reported = 0;
     let status = loop {
         check_cancelled()?;
-        if let Some(status) = running.0.try_wait()? {
-            break status;
+        if let Some(output) = running.poll()? {
+            break output.status;
         }
         let bytes = to.path().metadata()?.len();
         if bytes > BYTES_MAX {
@@ -94,7 +83,6 @@ pub(super) fn convert(
         }
         transfer.advance(bytes.saturating_sub(reported));
         reported = reported.max(bytes);
-        std::thread::sleep(POLL_INTERVAL);
     };
     if !status.success() {
         bail!(

@@ -3,13 +3,11 @@
 //! All regions and other tools share 3,600 requests an hour. Listing 500 servers every 10 s would use them all, and
 //! leave none to stop or delete a server.
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use drivers::{DriverError, ErrorKind};
 use http::HeaderMap;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 /// With fewer requests left, servers are listed only at `SLOW_INTERVAL`.
@@ -30,7 +28,7 @@ struct State {
 
 impl Pace {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn record(&self, headers: &HeaderMap) {

@@ -1,11 +1,9 @@
 //! A circuit breaker. After 5 failures in a row it lets one request through every 30 s.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 use telemetry::CountGuard;
 use tokio::time::Instant;
 
@@ -46,7 +44,7 @@ impl Breaker {
 
     /// Fails while the breaker is open, unless a trial request is due.
     pub(super) fn check(&self, is_delete: bool) -> Result<(), DriverError> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let Some(open) = &mut state.open else { return Ok(()) };
         let interval = if is_delete { TRIAL_INTERVAL - DELETE_HEAD_START } else { TRIAL_INTERVAL };
         let left = interval.saturating_sub(open.last_trial.elapsed());
@@ -63,7 +61,7 @@ impl Breaker {
 
     /// Records whether the cloud responded.
     pub(super) fn record_result(&self, responded: bool) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let (cloud, region) = (self.kind.as_str(), &self.region);
         if responded {
             if std::mem::take(&mut *state).open.is_some() {

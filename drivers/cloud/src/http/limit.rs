@@ -1,11 +1,9 @@
 //! A rate limiter: bounds concurrent requests and requests per second, and slows down when the cloud throttles.
 
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use drivers::{DriverError, ErrorKind};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     time::{Instant, sleep_until, timeout_at},
@@ -76,7 +74,7 @@ impl RateLimiter {
     }
 
     fn bucket(&self) -> MutexGuard<'_, TokenBucket> {
-        self.bucket.lock().unwrap_or_else(PoisonError::into_inner)
+        self.bucket.lock()
     }
 }
 
@@ -192,7 +190,7 @@ mod tests {
         let order = Mutex::new(Vec::new());
         let request = async |name: &'static str| {
             let _permit = limit.acquire(name == "delete", false).await.unwrap();
-            order.lock().unwrap().push(name);
+            order.lock().push(name);
         };
         let end = async { drop(busy.pop()) };
         tokio::join!(
@@ -203,6 +201,6 @@ mod tests {
             request("delete"),
             end
         );
-        assert_eq!(*order.lock().unwrap(), ["first", "delete", "delete", "read", "read"]);
+        assert_eq!(*order.lock(), ["first", "delete", "delete", "read", "read"]);
     }
 }

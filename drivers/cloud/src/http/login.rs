@@ -4,12 +4,10 @@
 //! token before it expires and after the cloud has refused it, one renewal at a time. A valid token stays in use while
 //! its renewal runs or fails.
 
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use drivers::{DriverError, ErrorKind};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, timeout};
 
 use super::{Http, Request, Response};
@@ -56,7 +54,7 @@ impl<T> TokenCache<T> {
     }
 
     fn cached(&self) -> MutexGuard<'_, Option<Cached<T>>> {
-        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cached.lock()
     }
 
     /// Returns the cached outcome, unless it is due for renewal.

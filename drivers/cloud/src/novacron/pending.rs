@@ -2,11 +2,11 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use client::v1;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 const PLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -18,7 +18,7 @@ pub(super) struct PendingVms(Mutex<BTreeMap<String, Instant>>);
 
 impl PendingVms {
     fn since(&self) -> MutexGuard<'_, BTreeMap<String, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Whether the VM has been without a host for too long. Time counts only while the other cluster reports why it

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::{
     Change, Simulated,
     fault::{Fault, FaultPoint, lost_response_error, refusal_error},
-    lock, machine_address,
+    machine_address,
     world::{Entry, World},
 };
 use crate::{
@@ -26,8 +26,8 @@ fn conflict(machine: &Machine, action: &str) -> DriverError {
 }
 
 impl Simulated {
-    pub(super) fn authorize(&self) -> Result<std::sync::MutexGuard<'_, World>, DriverError> {
-        let world = lock(&self.world);
+    pub(super) fn authorize(&self) -> Result<parking_lot::MutexGuard<'_, World>, DriverError> {
+        let world = self.world.lock();
         let message = "the credentials have expired; replace them with `novacron provider update`";
         let expired = || DriverError::new(ErrorKind::Auth, message);
         if world.credentials_expired { Err(expired()) } else { Ok(world) }
@@ -109,7 +109,7 @@ impl Cloud for Simulated {
     }
 
     async fn create(&self, request: &MachineRequest) -> Result<Machine, DriverError> {
-        lock(&self.world).prices.check_type(&request.machine_type)?;
+        self.world.lock().prices.check_type(&request.machine_type)?;
         if !self.zones.contains(&request.zone) {
             let message = format!("there is no zone {}", request.zone);
             return Err(DriverError::new(ErrorKind::Permanent, message));
@@ -139,7 +139,7 @@ impl Cloud for Simulated {
     }
 
     fn is_idempotent(&self) -> bool {
-        !lock(&self.world).not_idempotent
+        !self.world.lock().not_idempotent
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
@@ -180,7 +180,7 @@ impl Cloud for Simulated {
     }
 
     async fn resize(&self, id: &str, machine_type: &str) -> Result<(), DriverError> {
-        lock(&self.world).prices.check_type(machine_type)?;
+        self.world.lock().prices.check_type(machine_type)?;
         if let Some(kind) = self.authorize()?.refused_types.get(machine_type) {
             return Err(refusal_error(*kind));
         }

@@ -5,7 +5,7 @@ use std::{ops::Range, sync::Arc, time::UNIX_EPOCH};
 use async_trait::async_trait;
 use drivers::{DriverError, ErrorKind};
 
-use super::{Simulated, lock};
+use super::Simulated;
 use crate::{Machine, MachineHistories, MachineUsage, Monitoring, State, monitoring::to_usage};
 
 /// The usage of a running machine, unless [`Simulated::set_cpu_usage`] was called.
@@ -37,23 +37,23 @@ impl Simulated {
         &self,
         usage: impl Fn(&Machine, u64) -> Option<u32> + Send + Sync + 'static,
     ) {
-        lock(&self.world).monitor.source = Some(Arc::new(usage));
+        self.world.lock().monitor.source = Some(Arc::new(usage));
     }
 
     /// Makes all machines depend on CPU credits, and sets the thousandths of one that each has left.
     pub fn set_cpu_credits(&self, left: u32) {
-        lock(&self.world).monitor.credits = Some(left);
+        self.world.lock().monitor.credits = Some(left);
     }
 
     /// Sets whether the credentials lack the permission to read CPU usage.
     pub fn set_monitoring_denied(&self, is_denied: bool) {
-        lock(&self.world).monitor.is_denied = is_denied;
+        self.world.lock().monitor.is_denied = is_denied;
     }
 
     /// How many requests for CPU usage there were.
     #[must_use]
     pub fn cpu_read_count(&self) -> u64 {
-        lock(&self.world).monitor.read_count
+        self.world.lock().monitor.read_count
     }
 
     /// Returns the running machines' values at these times, Unix seconds.
@@ -95,11 +95,11 @@ impl Monitoring for Simulated {
     }
 
     fn has_credits(&self, _: &str) -> bool {
-        lock(&self.world).monitor.credits.is_some()
+        self.world.lock().monitor.credits.is_some()
     }
 
     async fn credits(&self, ids: &[String]) -> Result<MachineUsage, DriverError> {
-        let left = lock(&self.world).monitor.credits.unwrap_or(0);
+        let left = self.world.lock().monitor.credits.unwrap_or(0);
         let permille = ids.iter().map(|id| (id.clone(), left)).collect();
         Ok(MachineUsage { permille, price_nanos: NANOS_PER_MACHINE * ids.len() as u64 })
     }
@@ -109,7 +109,7 @@ impl Monitoring for Simulated {
         ids: &[String],
         period_s: Range<u64>,
     ) -> Result<MachineHistories, DriverError> {
-        let left = lock(&self.world).monitor.credits.unwrap_or(0);
+        let left = self.world.lock().monitor.credits.unwrap_or(0);
         let steps = (period_s.start.div_ceil(STEP_S)..period_s.end / STEP_S).take(STEPS_MAX);
         Ok(ids
             .iter()

@@ -11,7 +11,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -22,6 +21,7 @@ use domain::{
     rental::MachineRecord,
 };
 use drivers::{DriverError, ErrorKind, ExpectedMachine, LaunchSpec};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use super::start::StartBackoff;
@@ -172,7 +172,7 @@ struct Entries {
 
 impl Cache {
     fn lock(&self) -> MutexGuard<'_, Entries> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Calls `action` with a VM's entry, creating it if needed.

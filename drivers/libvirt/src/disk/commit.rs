@@ -4,7 +4,7 @@
 use std::{
     os::unix::process::CommandExt,
     path::PathBuf,
-    process::{Child, Command, Stdio},
+    process::{Command, Stdio},
     sync::{
         Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
@@ -14,6 +14,7 @@ use std::{
 
 use domain::{disk::Layer, id::VmId, image::FileKind};
 use drivers::{DriverError, ErrorKind};
+use plumbing::{COPY_TIMEOUT, Running};
 use rustix::process::{Signal, set_parent_process_death_signal};
 
 use crate::{
@@ -25,7 +26,6 @@ use crate::{
         qemu_img,
         reconcile::{remove_synced, sync},
     },
-    host::lock,
     libvirt::{block_job::MERGE_MIB_PER_S, error::io},
     record::MergeWork,
     store::disk::Disk,
@@ -40,7 +40,7 @@ pub(crate) struct OfflineMerge {
     succeeded: OnceLock<bool>,
 }
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl OfflineMerge {
     fn start(top_file: PathBuf) -> Result<Arc<OfflineMerge>, DriverError> {
@@ -59,24 +59,24 @@ impl OfflineMerge {
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
-                let succeeded = commit.spawn().is_ok_and(|child| shared.wait(child));
+                let succeeded = Running::start(&mut commit, COPY_TIMEOUT)
+                    .is_ok_and(|running| shared.wait(running));
                 let _ = shared.succeeded.set(succeeded);
             })
             .map_err(io("the thread of a merge"))?;
         Ok(job)
     }
 
-    fn wait(&self, mut child: Child) -> bool {
+    fn wait(&self, mut running: Running) -> bool {
         loop {
-            match child.try_wait() {
-                Ok(Some(status)) => return status.success(),
-                Ok(None) if self.is_cancelled.load(Ordering::SeqCst) => {
-                    let _ = child.kill();
-                    let _ = child.wait();
+            match running.poll() {
+                Ok(Some(output)) => return output.status.success(),
+                Ok(None) if !self.is_cancelled.load(Ordering::SeqCst) => {}
+                Ok(None) | Err(_) => {
+                    // The guest may start once this returns, so the process must be gone.
+                    running.kill_and_wait();
                     return false;
                 }
-                Ok(None) => std::thread::sleep(POLL_INTERVAL),
-                Err(_) => return false,
             }
         }
     }
@@ -101,11 +101,11 @@ impl Merges<'_> {
         id: VmId,
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
-        let running = lock(self.offline_merges).get(&id).cloned();
+        let running = self.offline_merges.lock().get(&id).cloned();
         let merged = match running.as_ref().map(|commit| commit.succeeded.get()) {
             Some(None) => return Ok(Recheck::Soon),
             Some(Some(succeeded)) => {
-                lock(self.offline_merges).remove(&id);
+                self.offline_merges.lock().remove(&id);
                 if !succeeded {
                     return Ok(Recheck::Later);
                 }
@@ -144,7 +144,7 @@ impl Merges<'_> {
                 }
                 Some(LayerCleanup::Merge { top, .. }) => {
                     let commit = OfflineMerge::start(disk.file(*top))?;
-                    lock(self.offline_merges).insert(id, commit);
+                    self.offline_merges.lock().insert(id, commit);
                     return Ok(Recheck::Soon);
                 }
             }
@@ -155,7 +155,7 @@ impl Merges<'_> {
     /// Cancels the merge of a stopped guest's layers and waits for it to end, so that the disks can be used.
     pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
         const TIMEOUT: Duration = Duration::from_secs(10);
-        let Some(commit) = lock(self.offline_merges).get(&id).cloned() else { return Ok(()) };
+        let Some(commit) = self.offline_merges.lock().get(&id).cloned() else { return Ok(()) };
         commit.is_cancelled.store(true, Ordering::SeqCst);
         let started = std::time::Instant::now();
         while commit.succeeded.get().is_none() {
@@ -163,9 +163,9 @@ impl Merges<'_> {
                 let message = "timed out cancelling the merge of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
-            std::thread::sleep(POLL_INTERVAL / 4);
+            std::thread::sleep(POLL_INTERVAL);
         }
-        lock(self.offline_merges).remove(&id);
+        self.offline_merges.lock().remove(&id);
         Ok(())
     }
 }

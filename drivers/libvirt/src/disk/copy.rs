@@ -8,7 +8,7 @@ use std::{
     path::Path,
     process::{Command, Stdio},
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -21,6 +21,8 @@ use domain::{
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
+use plumbing::{COPY_TIMEOUT, Running};
 use rustix::{
     fs::{SeekFrom, seek},
     io::Errno,
@@ -30,7 +32,6 @@ use tokio::sync::watch;
 use crate::{
     context::Copies,
     disk::{commit::die_with_parent, qcow2, reconcile::sync},
-    host::lock,
     libvirt::error::io,
     store::{Source, disk::Disk},
 };
@@ -99,7 +100,7 @@ impl CopyJob {
 
     /// Returns the progress, and counts as a poll. At least 1 byte remains until the copy has ended.
     pub(crate) fn progress(&self) -> Progress {
-        *lock(&self.polled_at) = Instant::now();
+        *self.polled_at.lock() = Instant::now();
         let total_bytes = self.total_bytes.load(Ordering::Relaxed);
         let copied_bytes = self.copied_bytes.load(Ordering::Relaxed);
         let remaining_bytes = match self.end.borrow().is_some() {
@@ -138,7 +139,7 @@ impl CopyJob {
     }
 
     pub(crate) fn check_cancelled(&self) -> Result<(), DriverError> {
-        let is_idle = lock(&self.polled_at).elapsed() > IDLE_TIMEOUT;
+        let is_idle = self.polled_at.lock().elapsed() > IDLE_TIMEOUT;
         if is_idle || self.is_cancelled.load(Ordering::SeqCst) {
             let message = "the disk copy was cancelled";
             return Err(DriverError::new(ErrorKind::Conflict, message));
@@ -196,21 +197,25 @@ impl Copies<'_> {
 
 /// Flattens a layer and its backing chain into one file.
 fn convert(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
-    const POLL_INTERVAL: Duration = Duration::from_millis(50);
     let failed =
         |reason: String| DriverError::new(ErrorKind::Transient, format!("qemu-img: {reason}"));
     let mut convert = Command::new("qemu-img");
     convert.args(["convert", "-q", "-f", "qcow2", "-O", "qcow2"]).arg(from).arg(to);
     convert.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut child = die_with_parent(&mut convert).spawn().map_err(io("qemu-img"))?;
-    while child.try_wait().map_err(io("qemu-img"))?.is_none() {
+
+    let mut running =
+        Running::start(die_with_parent(&mut convert), COPY_TIMEOUT).map_err(io("qemu-img"))?;
+    let output = loop {
+        if let Some(output) = running.poll().map_err(io("qemu-img"))? {
+            break output;
+        }
         if let Err(cancelled) = job.check_cancelled() {
-            child.kill().and_then(|()| child.wait()).map_err(io("qemu-img"))?;
+            // The job must not end while the process can still write.
+            running.kill_and_wait();
             return Err(cancelled);
         }
-        std::thread::sleep(POLL_INTERVAL);
-    }
-    let output = child.wait_with_output().map_err(io("qemu-img"))?;
+    };
+
     if !output.status.success() {
         return Err(failed(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
     }

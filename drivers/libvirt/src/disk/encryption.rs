@@ -9,18 +9,18 @@ use std::{
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     process::Command,
-    sync::Mutex,
 };
 
 use backup_job::disk_key;
 use domain::id::DiskKeyId;
 use drivers::{DiskKey, DriverError, Encryption, ErrorKind, LaunchSpec};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::qcow2;
 use crate::{
     context::{Libvirt, Stores},
-    host::{LibvirtHost, lock},
+    host::LibvirtHost,
     libvirt::error::io,
     store::{disk::Disk, path::qemu_options},
 };
@@ -39,12 +39,12 @@ impl Encryption for LibvirtHost {
 }
 
 pub(crate) fn add_key(id: DiskKeyId, key: DiskKey) {
-    lock(&KEYS).insert(id, key);
+    KEYS.lock().insert(id, key);
 }
 
 /// The passphrase, unless the node has not sent it to this process.
 fn passphrase(id: DiskKeyId) -> Option<String> {
-    lock(&KEYS).get(&id).cloned().map(DiskKey::into_text)
+    KEYS.lock().get(&id).cloned().map(DiskKey::into_text)
 }
 
 /// Gives a tool of QEMU a key.

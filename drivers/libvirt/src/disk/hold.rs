@@ -12,7 +12,6 @@ use crate::{
     context::Merges,
     disk::in_use::is_shared_with_clone,
     guest::process::Process,
-    host::lock,
     libvirt::{block_job, live},
     record::MergeWork,
     store::disk::Disk,
@@ -36,7 +35,7 @@ impl Merges<'_> {
             return Ok(true);
         }
         // The driver's own merge is such a tool.
-        if lock(self.offline_merges).contains_key(&vm) {
+        if self.offline_merges.lock().contains_key(&vm) {
             return Ok(false);
         }
         let tools = Process::find_disk_tools();

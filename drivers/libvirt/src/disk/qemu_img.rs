@@ -1,7 +1,7 @@
 //! Creates and changes qcow2 files with `qemu-img`. Every new layer comes from [`create`], because a plain layer on an
 //! encrypted one would hold plain text, also of data that the guest has not written again.
 
-use std::{fs::File, path::Path, process::Command};
+use std::{fs::File, path::Path, process::Command, time::Duration};
 
 use backup_job::disk_key;
 use domain::{id::DiskKeyId, image::FileKind};
@@ -10,9 +10,12 @@ use drivers::DriverError;
 use super::{
     commit::die_with_parent,
     encryption::{self, qemu_name},
-    qcow2, qemu_format, run_command,
+    qcow2, qemu_format, run_command, run_within,
 };
 use crate::{libvirt::error::io, store::ImageFile};
+
+/// The time limit of a subcommand that copies no data. It outlasts the restart of a storage server.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// Begins a subcommand that opens the disk with this name. The caller adds the name to the arguments.
 pub(crate) fn command(subcommand: &str, name: &Path) -> Result<Command, DriverError> {
@@ -62,7 +65,7 @@ fn create_once(
     }
     let Some(key) = key else {
         create.arg(file).args(bytes.map(|bytes| bytes.to_string()));
-        return run_command(create);
+        return run_within(create, METADATA_TIMEOUT);
     };
     // The key is random, so the derivation need not be slow. QEMU could not open an encrypted backing file to ask its size.
     let secret = disk_key::object(&key.to_string());
@@ -77,7 +80,7 @@ fn create_once(
         (bytes, _) => bytes.unwrap_or_default(),
     };
     create.arg(file).arg(bytes.to_string());
-    run_command(create)?;
+    run_within(create, METADATA_TIMEOUT)?;
     encryption::label(file, key)
 }
 
@@ -106,7 +109,7 @@ pub(crate) fn resize(name: &Path, bytes: u64, may_shrink: bool) -> Result<(), Dr
         .args(may_shrink.then_some("--shrink"))
         .arg(name)
         .arg(bytes.to_string());
-    run_command(resize)
+    run_within(resize, METADATA_TIMEOUT)
 }
 
 /// Returns the command that merges a layer into its backing layer, and leaves the layer as it is.
@@ -122,7 +125,7 @@ pub(crate) fn set_backing(layer: &Path, (backing, kind): ImageFile) -> Result<()
     let name = encryption::qemu_name_without_backing(layer)?;
     let mut rebase = command("rebase", &name)?;
     rebase.args(["-u", "-f", "qcow2", "-F", qemu_format(kind), "-b"]).args([backing, &name]);
-    run_command(rebase)
+    run_within(rebase, METADATA_TIMEOUT)
 }
 
 /// Gives a layer the data in which its backing file differs from the layer `backing`. Follow it by `set_backing`.

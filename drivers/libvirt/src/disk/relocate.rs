@@ -37,7 +37,7 @@ use crate::{
         mirror::ActiveGuest,
         volume,
     },
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     record::Record,
 };
 
@@ -105,7 +105,7 @@ impl LibvirtHost {
         disk_copies: Vec<DiskCopy>,
     ) -> Arc<CopyJob> {
         let key = key(task);
-        let mut copies = lock(&self.host.copy_jobs);
+        let mut copies = self.host.copy_jobs.lock();
         if let Some(job) = copies.get(&key) {
             return job.clone();
         }
@@ -158,7 +158,7 @@ impl CallContext {
         };
         // After a failure, the next call starts over.
         if matches!(next, Ok(MoveStep::Done) | Err(_)) {
-            lock(&self.copy_jobs).remove(&key(task));
+            self.copy_jobs.lock().remove(&key(task));
         }
         next
     }
@@ -227,10 +227,10 @@ impl Copies<'_> {
         key: CopyKey,
         guest_state: GuestState,
     ) -> Result<Option<Arc<CopyJob>>, DriverError> {
-        let Some(job) = lock(self.copy_jobs).get(&key).cloned() else { return Ok(None) };
+        let Some(job) = self.copy_jobs.lock().get(&key).cloned() else { return Ok(None) };
         match job.result() {
             Some(_) if job.guest_state != guest_state => {
-                lock(self.copy_jobs).remove(&key);
+                self.copy_jobs.lock().remove(&key);
                 Ok(None)
             }
             Some(Err(error)) => Err(error),
@@ -291,7 +291,7 @@ impl Copies<'_> {
         };
         // Do not hold the lock while waiting.
         let copies: Vec<Arc<CopyJob>> = {
-            let copies = lock(self.copy_jobs);
+            let copies = self.copy_jobs.lock();
             copies.iter().filter(|(key, _)| is_of_vm(key.0)).map(|(_, it)| it.clone()).collect()
         };
         let started = Instant::now();
@@ -307,12 +307,12 @@ impl Copies<'_> {
 
     /// Cancels a copy before its files are removed. Fails until the copy has ended.
     pub(crate) fn cancel_copy(&self, key: CopyKey) -> Result<(), DriverError> {
-        let Some(job) = lock(self.copy_jobs).get(&key).cloned() else { return Ok(()) };
+        let Some(job) = self.copy_jobs.lock().get(&key).cloned() else { return Ok(()) };
         if !job.cancel() {
             let message = "the disk is still being copied";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
-        lock(self.copy_jobs).remove(&key);
+        self.copy_jobs.lock().remove(&key);
         Ok(())
     }
 }

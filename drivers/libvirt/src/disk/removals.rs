@@ -1,15 +1,11 @@
 //! Allows one removal of a copy at a time. A removal that has stalled could otherwise continue after a later one was
 //! reported, and delete a volume that has migrated back to the same path.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use domain::disk::DiskFiles;
 use drivers::{DriverError, ErrorKind};
-
-use crate::host::lock;
+use parking_lot::Mutex;
 
 /// The copies that are being removed.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +20,7 @@ pub(crate) struct Removal {
 
 impl Removals {
     pub(crate) fn begin(&self, files: &DiskFiles) -> Result<Removal, DriverError> {
-        if !lock(&self.0).insert(files.clone()) {
+        if !self.0.lock().insert(files.clone()) {
             let message = "an earlier removal of these files has not ended";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
@@ -40,7 +36,7 @@ impl Removal {
 
 impl Drop for Removal {
     fn drop(&mut self) {
-        lock(&self.all.0).remove(&self.files);
+        self.all.0.lock().remove(&self.files);
     }
 }
 

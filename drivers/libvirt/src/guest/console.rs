@@ -7,18 +7,19 @@ use std::{
     fs::{File, Metadata},
     os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
-    sync::Mutex,
     time::UNIX_EPOCH,
 };
 
 use async_trait::async_trait;
 use domain::{id::VmId, instance::ObservedState};
 use drivers::{Console, DriverError, ErrorKind};
+use parking_lot::Mutex;
+use plumbing::{Durability, Replacement};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     guest::xml,
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     libvirt::error::io,
 };
 
@@ -99,7 +100,7 @@ struct Offsets {
 fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, u64)> {
     // Serialise reads, so that older offsets never overwrite newer ones.
     static READ_LOCK: Mutex<()> = Mutex::new(());
-    let _reading = lock(&READ_LOCK);
+    let _reading = READ_LOCK.lock();
     let log_files = log_files(log)?;
     let Some(newest) = log_files.last() else { return Ok((Vec::new(), 0)) };
     let first = first_offset(log, &log_files);
@@ -180,8 +181,7 @@ fn save_offsets(log: &Path, offsets: Offsets) {
     if std::fs::read(&path).is_ok_and(|saved| saved == text) {
         return;
     }
-    let new = path.with_extension("tmp");
-    let written = std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, &path));
+    let written = Replacement::new(&path, Durability::Volatile).write(&text);
     if let Err(error) = written {
         tracing::debug!(path = %path.display(), %error, "cannot save the console log's offsets");
     }

@@ -4,7 +4,6 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::Mutex,
     time::Duration,
 };
 
@@ -15,6 +14,7 @@ use drivers::{
     device::{Device, Ledger, Offer, Offers, sysfs},
     pool::with_deadline,
 };
+use parking_lot::Mutex;
 use virt::domain::Domain;
 
 pub(crate) use super::hostdev::Unit;
@@ -23,7 +23,7 @@ use super::{
     hostdev::{HostDevice, usb_alias},
 };
 use crate::{
-    host::{CallContext, Host, lock},
+    host::{CallContext, Host},
     libvirt::error::io,
     transfer::write_durably,
 };
@@ -69,7 +69,7 @@ impl HostDevices {
 
     pub(crate) fn list(&self, all: bool) -> Vec<Device> {
         let found = self.find(all);
-        lock(&self.ledger).describe(found)
+        self.ledger.lock().describe(found)
     }
 
     /// Changes the ledger durably.
@@ -77,7 +77,7 @@ impl HostDevices {
         &self,
         change: impl FnOnce(&mut Ledger) -> Result<T, DriverError>,
     ) -> Result<T, DriverError> {
-        let mut stored = lock(&self.ledger);
+        let mut stored = self.ledger.lock();
         let mut ledger = stored.clone();
         let result = change(&mut ledger)?;
         if ledger != *stored {
@@ -123,7 +123,10 @@ impl HostDevices {
         // The program of a driver that has died may still run.
         let mut command = with_deadline("flock", CLEAN_TIMEOUT);
         command.arg(self.file.with_extension("lock")).arg(program).arg(&address);
-        let status = command.status().map_err(io("flock"))?;
+        // The command's own limit comes first, so that a timeout is recorded as a failure.
+        let running = plumbing::Running::start(&mut command, 2 * CLEAN_TIMEOUT);
+        let status = running.and_then(|mut running| running.wait()).map_err(io("flock"))?.status;
+
         let failure =
             || format!("{} has failed ({status}); see the driver's log", program.display());
         self.change(|ledger| {
@@ -185,7 +188,7 @@ impl CallContext {
             let node = document.descendants().find(|node| alias(*node) == Some(&name));
             Ok(node.map(|node| definition[node.range()].to_owned()))
         };
-        let surplus = lock(&self.devices.ledger).surplus(launch.vm, &launch.spec.devices);
+        let surplus = self.devices.ledger.lock().surplus(launch.vm, &launch.spec.devices);
         for address in surplus.iter().filter(|address| address.starts_with("usb-")) {
             if let Some(device) = element(address)? {
                 self.libvirt()

@@ -4,15 +4,11 @@
 //! keepalive, and libvirtd accepts five concurrent requests from a client. A call to a hung QEMU may never return. With
 //! its own connection it blocks no other call.
 
-use std::{
-    sync::{Mutex, mpsc},
-    time::Duration,
-};
+use std::{sync::mpsc, time::Duration};
 
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 use virt::connect::Connect;
-
-use crate::host::lock;
 
 /// Most idle connections to keep.
 const IDLE_MAX: usize = 8;
@@ -31,7 +27,7 @@ impl Connections {
     /// Takes an idle connection, or opens a new one.
     pub(crate) fn take(&self) -> Result<Connect, DriverError> {
         loop {
-            let idle = lock(&self.idle).pop();
+            let idle = self.idle.lock().pop();
             match idle {
                 Some(connect) if is_alive(&connect) => return Ok(connect),
                 Some(_) => {}
@@ -42,7 +38,7 @@ impl Connections {
 
     /// Returns a connection to the pool.
     pub(crate) fn put_back(&self, connect: Connect) {
-        let mut idle = lock(&self.idle);
+        let mut idle = self.idle.lock();
         if idle.len() < IDLE_MAX && is_alive(&connect) {
             idle.push(connect);
         }

@@ -4,16 +4,17 @@
 use std::{
     collections::{HashMap, HashSet},
     ffi::{c_int, c_void},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use anyhow::{Result, bail};
 use domain::id::VmId;
+use parking_lot::Mutex;
 use tokio::sync::broadcast;
 use virt::{connect::Connect, event, sys};
 
-use crate::{host::lock, libvirt::connections::is_alive};
+use crate::libvirt::connections::is_alive;
 
 /// Handles libvirt's events.
 pub(crate) struct EventHandler {
@@ -36,11 +37,11 @@ impl EventHandler {
     }
 
     pub(crate) fn record_shutdown_request(&self, vm: VmId) {
-        lock(&self.shutdown_requests).insert(vm);
+        self.shutdown_requests.lock().insert(vm);
     }
 
     pub(crate) fn was_shutdown_requested(&self, vm: VmId) -> bool {
-        lock(&self.shutdown_requests).contains(&vm)
+        self.shutdown_requests.lock().contains(&vm)
     }
 
     /// Whether a guest shut down because its QEMU received a signal. If no event is known, as after a driver restart,
@@ -51,7 +52,7 @@ impl EventHandler {
         const POLL_INTERVAL: Duration = Duration::from_millis(5);
         let started = Instant::now();
         loop {
-            let known = lock(&self.stopped_by_host).get(&vm).copied();
+            let known = self.stopped_by_host.lock().get(&vm).copied();
             if known.is_some() || started.elapsed() > TIMEOUT {
                 return known.unwrap_or(false);
             }
@@ -62,7 +63,7 @@ impl EventHandler {
     fn handle(&self, vm: VmId, event: u32, detail: u32) {
         // Bound the map: it includes foreign guests, and some guests never get another event.
         const ENTRIES_MAX: usize = 10_000;
-        let mut stopped_by_host = lock(&self.stopped_by_host);
+        let mut stopped_by_host = self.stopped_by_host.lock();
         match event {
             sys::VIR_DOMAIN_EVENT_SHUTDOWN => {
                 if stopped_by_host.len() >= ENTRIES_MAX {
@@ -72,7 +73,7 @@ impl EventHandler {
             }
             sys::VIR_DOMAIN_EVENT_STARTED | sys::VIR_DOMAIN_EVENT_UNDEFINED => {
                 stopped_by_host.remove(&vm);
-                lock(&self.shutdown_requests).remove(&vm);
+                self.shutdown_requests.lock().remove(&vm);
             }
             _ => {}
         }

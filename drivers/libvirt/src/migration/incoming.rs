@@ -23,6 +23,7 @@ use domain::{
     vm::Firmware,
 };
 use drivers::{Connection, DriverError, ErrorKind, LaunchSpec};
+use plumbing::{Durability, Replacement};
 use tokio::task::JoinHandle;
 
 use super::{
@@ -251,9 +252,9 @@ fn create_mailbox(directory: &Path, expected: &ExpectedDisks) -> std::io::Result
             std::fs::write(path, "\n")?;
         }
     }
-    let partial_path = directory.join("expected.partial");
-    std::fs::write(&partial_path, serde_json::to_vec(expected)?)?;
-    std::fs::rename(partial_path, directory.join(EXPECTED_FILE))
+    Replacement::new(&directory.join(EXPECTED_FILE), Durability::Volatile)
+        .temporary(directory.join("expected.partial"))
+        .write(&serde_json::to_vec(expected)?)
 }
 
 impl LibvirtHost {

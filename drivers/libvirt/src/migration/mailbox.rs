@@ -3,22 +3,20 @@
 
 use std::{
     path::Path,
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
+    sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
 use domain::id::VmId;
 use drivers::DriverError;
+use parking_lot::Mutex;
 use virt::{connect::Connect, error::Error, storage_vol::StorageVol, stream::Stream};
 
 use super::message::{
     self, PAYLOAD_FILE, PAYLOAD_OFFSET, REQUEST_FILE, RESPONSE_FILE, Reply, Request, Response,
     transient,
 };
-use crate::{host::lock, libvirt::connections::Connections};
+use crate::libvirt::connections::Connections;
 
 /// Bytes per write to a stream. Every libvirt accepts packets of this size.
 const PACKET_BYTES: usize = 128 << 10;
@@ -44,7 +42,7 @@ impl TransferState {
 
     /// The time since the last packet was sent.
     pub(super) fn idle_time(&self) -> Duration {
-        lock(&self.sent_at).elapsed()
+        self.sent_at.lock().elapsed()
     }
 
     fn check_cancelled(&self) -> Result<(), DriverError> {
@@ -137,7 +135,7 @@ impl<'a> Mailbox<'a> {
             self.state.check_cancelled()?;
             let packet = &data[sent_bytes..data.len().min(sent_bytes + PACKET_BYTES)];
             sent_bytes += stream.send(packet).map_err(failed)?.unsigned_abs();
-            *lock(&self.state.sent_at) = Instant::now();
+            *self.state.sent_at.lock() = Instant::now();
             let bytes_s = u64::from(self.bandwidth_mib_s) << 20;
             if let Some(due_us) = (sent_bytes as u64 * 1_000_000).checked_div(bytes_s) {
                 std::thread::sleep(Duration::from_micros(due_us).saturating_sub(started.elapsed()));

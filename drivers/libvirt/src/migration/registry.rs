@@ -2,14 +2,15 @@
 
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, atomic::AtomicBool},
+    sync::{Arc, atomic::AtomicBool},
 };
 
 use domain::{id::VmId, operation::Progress};
 use drivers::Observation;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::SetOnce;
 
-use crate::host::{Host, lock};
+use crate::host::Host;
 
 /// An outgoing migration that this process started.
 #[derive(Debug, Default)]
@@ -22,11 +23,11 @@ pub(crate) struct MigrationJob {
 
 impl MigrationJob {
     pub(super) fn set_progress(&self, progress: Progress) {
-        *lock(&self.progress) = Some(progress);
+        *self.progress.lock() = Some(progress);
     }
 
     pub(super) fn progress(&self) -> Option<Progress> {
-        *lock(&self.progress)
+        *self.progress.lock()
     }
 }
 
@@ -44,7 +45,7 @@ impl Drop for JobRegistration<'_> {
 
 impl Host {
     pub(super) fn migrations(&self) -> MutexGuard<'_, HashMap<VmId, Arc<MigrationJob>>> {
-        lock(&self.migrations)
+        self.migrations.lock()
     }
 
     /// Returns the state of an instance whose guest has left, while libvirt still cleans up.

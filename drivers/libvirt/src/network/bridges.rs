@@ -1,6 +1,6 @@
 //! Lists the host's bridges.
 
-use std::{collections::BTreeSet, process::Command};
+use std::collections::BTreeSet;
 
 use domain::vm::BridgeName;
 use serde::Deserialize;
@@ -18,8 +18,8 @@ struct Link {
 pub(crate) fn list() -> Option<BTreeSet<BridgeName>> {
     let mut bridges = BTreeSet::new();
     for kind in ["bridge", "openvswitch"] {
-        let output = Command::new("ip").args(["-json", "link", "show", "type", kind]).output();
-        bridges.extend(parse(&output.ok().filter(|output| output.status.success())?.stdout)?);
+        let output = super::vlan::run("ip", &["-json", "link", "show", "type", kind]).ok()?;
+        bridges.extend(parse(&output)?);
     }
     Some(bridges)
 }

@@ -6,19 +6,19 @@ use std::{
     collections::BTreeMap,
     ffi::CString,
     path::PathBuf,
-    sync::Mutex,
     time::{Duration, Instant},
 };
 
 use domain::{id::VmId, vm::Mac};
 use drivers::{DriverError, ErrorKind};
 use net_protocol::{Client, Counters, Error};
+use parking_lot::Mutex;
 use tokio::sync::broadcast::error::RecvError;
 use virt::domain::Domain;
 
 use crate::{
     context::Nics,
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     libvirt::live,
     network::{
         interface::{Attachment, Nic},
@@ -66,7 +66,7 @@ impl NetProcess {
 
     /// The counters of a routed NIC. They do not change while the process is unreachable.
     pub(crate) fn counters(&self, mac: Mac) -> Counters {
-        let (asked_at, counters) = &mut *lock(&self.counters);
+        let (asked_at, counters) = &mut *self.counters.lock();
         if asked_at.is_none_or(|time| time.elapsed() > COUNTERS_LIFETIME) {
             if let Ok(status) = self.client(BRIEF_TIMEOUT).status() {
                 *counters = status.nics;

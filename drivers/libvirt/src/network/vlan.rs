@@ -100,9 +100,14 @@ pub(super) fn connect(tap: &str, vlan: &Vlan) -> Result<(), DriverError> {
 
 /// Runs a program of iproute2, and returns its output.
 pub(super) fn run(program: &str, arguments: &[&str]) -> Result<Vec<u8>, DriverError> {
-    let output = Command::new(program).args(arguments).output();
-    let output = output
-        .map_err(|error| transient(format!("cannot run {program}: {error}; install iproute2")))?;
+    const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
+    let output =
+        plumbing::run(Command::new(program).args(arguments), TIMEOUT).map_err(|error| {
+            let is_stuck = error.kind() == std::io::ErrorKind::TimedOut;
+            let remedy = if is_stuck { "check the kernel's log" } else { "install iproute2" };
+            transient(format!("cannot run {program}: {error}; {remedy}"))
+        })?;
+
     if !output.status.success() {
         let (arguments, reason) = (arguments.join(" "), String::from_utf8_lossy(&output.stderr));
         return Err(transient(format!("`{program} {arguments}` failed: {}", reason.trim())));

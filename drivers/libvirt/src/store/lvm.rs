@@ -20,12 +20,13 @@ use std::{
     collections::BTreeMap,
     io::{self, ErrorKind as Io},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Instant,
 };
 
 use domain::{Fence, disk::Layer, image::FileKind};
 use drivers::{DriverError, ErrorKind, LaunchSpec, pool::lvm::VolumeGroup};
+use parking_lot::Mutex;
 use virt::domain::Domain;
 
 use super::medium::{Medium, Room, Write};
@@ -37,7 +38,6 @@ use crate::{
         qcow2, qemu_img,
         reconcile::sync,
     },
-    host::lock,
     libvirt::live,
     store::path::DiskPath,
     transfer::write_durably,
@@ -114,7 +114,7 @@ impl San {
 
     /// Marks a folder as used now, and as busy while the result lives.
     fn enter(&self, folder: &Folder) -> Arc<()> {
-        let mut users = lock(&self.users);
+        let mut users = self.users.lock();
         let users =
             users.entry(folder.clone()).or_insert_with(|| Users(Arc::default(), Instant::now()));
         users.1 = Instant::now();

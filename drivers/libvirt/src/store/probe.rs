@@ -2,11 +2,11 @@
 
 use std::{
     io::{Error, ErrorKind, Result},
-    sync::{Arc, Condvar, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
-use crate::host::lock;
+use parking_lot::{Condvar, Mutex};
 
 pub(super) struct Probe<T>(Arc<(Mutex<State<T>>, Condvar)>);
 
@@ -33,7 +33,7 @@ impl<T: Copy + Send + 'static> Probe<T> {
         max_age: Duration,
         question: impl FnOnce() -> Result<T> + Send + 'static,
     ) {
-        let mut state = lock(&self.0.0);
+        let mut state = self.0.0.lock();
         if state.asked_at.is_some() || state.known.is_some_and(|(_, at)| at.elapsed() < max_age) {
             return;
         }
@@ -41,7 +41,7 @@ impl<T: Copy + Send + 'static> Probe<T> {
         let shared = self.0.clone();
         std::thread::spawn(move || {
             let answer = question();
-            let mut state = lock(&shared.0);
+            let mut state = shared.0.lock();
             state.failure = answer.as_ref().err().map(|error| (error.kind(), error.to_string()));
             match answer {
                 Err(error) if error.kind() == ErrorKind::TimedOut => {}
@@ -55,12 +55,11 @@ impl<T: Copy + Send + 'static> Probe<T> {
     /// Waits for the answer until the question has been open for `timeout`. So only the first callers wait for storage
     /// that hangs.
     pub(super) fn answer(&self, timeout: Duration) -> Result<T> {
-        let state = lock(&self.0.0);
+        let mut state = self.0.0.lock();
         let asked_at = state.asked_at;
         let rest = asked_at.map_or(Duration::ZERO, |at| timeout.saturating_sub(at.elapsed()));
         let is_open = |state: &mut State<T>| asked_at.is_some() && state.asked_at == asked_at;
-        let waited = self.0.1.wait_timeout_while(state, rest, is_open);
-        let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        self.0.1.wait_while_for(&mut state, is_open, rest);
         match (is_open(&mut state), &state.failure, state.known) {
             (false, None, Some((value, _))) => Ok(value),
             (false, Some((kind, message)), _) => Err(Error::new(*kind, message.as_str())),
@@ -73,18 +72,18 @@ impl<T: Copy + Send + 'static> Probe<T> {
 
     /// How long the question has been open.
     pub(super) fn open_for(&self) -> Option<Duration> {
-        lock(&self.0.0).asked_at.map(|at| at.elapsed())
+        self.0.0.lock().asked_at.map(|at| at.elapsed())
     }
 
     /// Whether the last question has timed out, or the present one has been open for longer than `limit`.
     pub(super) fn is_silent(&self, limit: Duration) -> bool {
-        let has_timed_out = matches!(lock(&self.0.0).failure, Some((ErrorKind::TimedOut, _)));
+        let has_timed_out = matches!(self.0.0.lock().failure, Some((ErrorKind::TimedOut, _)));
         has_timed_out || self.open_for().is_some_and(|time| time > limit)
     }
 
     /// The last answer, even if the storage has been silent since.
     pub(super) fn known(&self) -> Option<T> {
-        lock(&self.0.0).known.map(|(value, _)| value)
+        self.0.0.lock().known.map(|(value, _)| value)
     }
 }
 

@@ -20,7 +20,7 @@ use std::{
     collections::BTreeMap,
     ops::Range,
     path::PathBuf,
-    sync::{Arc, Mutex, atomic::AtomicBool},
+    sync::{Arc, atomic::AtomicBool},
     time::{Duration, Instant},
 };
 
@@ -29,13 +29,13 @@ use drivers::{
     DriverError, ErrorKind,
     pool::ceph::{self, CephPool, Snapshot},
 };
+use parking_lot::Mutex;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use super::{State, allocation};
 use crate::{
     disk::layer::missing_layer,
-    host::lock,
     store::{
         disk::Disk,
         path::{DiskPath, Kind},
@@ -132,13 +132,13 @@ impl Rbd {
         let spec =
             if image.is_empty() { self.ceph().name.clone() } else { self.ceph().spec(image) };
         let arguments = [arguments, &["--format=json", &spec]].concat();
-        let known = lock(&self.answers).get(&arguments.join(" ")).cloned();
+        let known = self.answers.lock().get(&arguments.join(" ")).cloned();
         let answer =
             known.map_or_else(|| self.ceph().rbd(&arguments), Ok).map_err(|it| self.failed(&it))?;
         // Some lists are printed as nothing if they are empty.
         let parsed = ceph::parse(if answer.trim().is_empty() { "null" } else { &answer })
             .map_err(|error| self.failed(&error));
-        lock(&self.answers).insert(arguments.join(" "), answer);
+        self.answers.lock().insert(arguments.join(" "), answer);
         parsed
     }
 
@@ -146,12 +146,12 @@ impl Rbd {
     pub(crate) fn user_key(&self) -> Result<Option<String>, DriverError> {
         const MAX_AGE: Duration = Duration::from_secs(60);
         if let Some((key, _)) =
-            lock(&self.pool.key).as_ref().filter(|(_, at)| at.elapsed() < MAX_AGE)
+            self.pool.key.lock().as_ref().filter(|(_, at)| at.elapsed() < MAX_AGE)
         {
             return Ok(key.clone());
         }
         let key = self.ceph().key().map_err(|error| self.failed(&error))?;
-        *lock(&self.pool.key) = Some((key.clone(), Instant::now()));
+        *self.pool.key.lock() = Some((key.clone(), Instant::now()));
         Ok(key)
     }
 
@@ -166,7 +166,7 @@ impl Rbd {
     }
 
     fn forget_answers(&self) {
-        lock(&self.answers).clear();
+        self.answers.lock().clear();
     }
 
     fn all_images(&self) -> Result<Vec<String>, DriverError> {

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     context::Firmware,
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     libvirt::error::io,
     store::{Since, Source},
 };
@@ -94,7 +94,7 @@ impl CallContext {
         blocks: &Blocks,
     ) -> Result<(), DriverError> {
         self.records.claim(launch.vm, launch.fence)?;
-        let open = lock(&self.transfers.disks).remove(&launch.vm).map(|(_, open)| open);
+        let open = self.transfers.disks.lock().remove(&launch.vm).map(|(_, open)| open);
         let open = open.filter(|it| (Part::Disk(it.disk), it.fence) == (part, launch.fence));
         if blocks.extents.is_empty() && open.is_none() {
             return Ok(());
@@ -129,7 +129,7 @@ impl CallContext {
         }
         connection.flush().map_err(io(DISK))?;
         if blocks.next.is_some() {
-            lock(&self.transfers.disks).insert(launch.vm, (Instant::now(), open));
+            self.transfers.disks.lock().insert(launch.vm, (Instant::now(), open));
         }
         Ok(())
     }

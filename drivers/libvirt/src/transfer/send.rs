@@ -16,8 +16,8 @@ use super::{
 };
 use crate::{
     calls::CallKind,
-    disk::{self},
-    host::{CallContext, LibvirtHost, lock},
+    disk,
+    host::{CallContext, LibvirtHost},
     store::{DiskStore, Since, State, disk::Disk},
 };
 
@@ -87,7 +87,7 @@ impl LibvirtHost {
         data_bytes: usize,
     ) -> Result<Range, DriverError> {
         let key @ (vm, _) = (launch.vm, matches!(states.new, New::Orphan(_)));
-        let open = lock(&self.host.transfers.senders).remove(&key);
+        let open = self.host.transfers.senders.lock().remove(&key);
         let mut differences = match open {
             Some((_, (open_states, open))) if open_states == states => open,
             stale => {
@@ -101,7 +101,7 @@ impl LibvirtHost {
         let read = move |ctx: &CallContext| {
             let range = differences.read(offset, data_bytes)?;
             if range.end < range.size {
-                lock(&ctx.transfers.senders).insert(key, (Instant::now(), (states, differences)));
+                ctx.transfers.senders.lock().insert(key, (Instant::now(), (states, differences)));
             } else {
                 drop(differences);
                 ctx.background.add(vm);

@@ -12,6 +12,7 @@ use serde_json::Value;
 const LAYERS: &[(&str, u8)] = &[
     ("novacron-domain", 0),
     ("novacron-previous-domain", 0),
+    ("novacron-plumbing", 0),
     ("novacron-guard", 0),
     ("novacron-disk-agent", 0),
     ("novacron-backup-job", 0),

@@ -1,8 +1,9 @@
 //! The copy of the state on which a plan's calls run. A store that has one never proposes.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use domain::Revision;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::CallerStore;
 use crate::api::visible::CallerView;
@@ -24,7 +25,7 @@ impl CallerStore {
     }
 
     pub(super) fn copy(&self) -> Option<MutexGuard<'_, StateCopy>> {
-        self.copy.as_ref().map(|copy| copy.lock().unwrap_or_else(PoisonError::into_inner))
+        self.copy.as_ref().map(|copy| copy.lock())
     }
 
     /// Keeps the state after a dry run for the plan's next call. Outside of a plan it does nothing.

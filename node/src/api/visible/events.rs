@@ -3,10 +3,7 @@
 mod before;
 mod filter;
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-};
+use std::collections::BTreeMap;
 
 use domain::{
     Revision, State,
@@ -19,6 +16,7 @@ use domain::{
     table::Resource,
     token::JoinToken,
 };
+use parking_lot::Mutex;
 use prost::Message as _;
 use proto::{
     Shared,
@@ -204,7 +202,7 @@ impl EventCache {
         /// Size of the cache, in encoded bytes.
         const BYTES_MAX: usize = 4 * 1024 * 1024;
         // Held during the conversion: other watchers need the same event.
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.0.lock();
         if let Some(converted) = cache.events.get(&event.revision) {
             return converted.clone();
         }

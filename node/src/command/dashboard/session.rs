@@ -2,7 +2,7 @@
 //! port too. No cluster sees its code or its cookie, and no cluster's credential opens it.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, SystemTime},
 };
 
@@ -20,6 +20,7 @@ use domain::{
 };
 use http::{StatusCode, header::SET_COOKIE};
 use novacron::api::{is_from_dashboard, random_secret, session_cookie, session_secret};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::error_response;
 
@@ -65,7 +66,7 @@ impl Session {
     }
 
     fn secret(&self) -> MutexGuard<'_, Option<Secret>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Checks the presented secret. If it is valid, `cookie` replaces it with a new lifetime.

@@ -1,15 +1,12 @@
 //! A disk. `qemu-nbd` reads and writes it, and holds QEMU's file locks meanwhile. `qemu-img` maps its layers.
 
 use std::{
-    fs::{self},
+    fs,
     io::BufReader,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    sync::{
-        Mutex,
-        atomic::{AtomicUsize, Ordering::Relaxed},
-    },
+    sync::atomic::{AtomicUsize, Ordering::Relaxed},
     thread,
     time::{Duration, Instant},
 };
@@ -19,12 +16,13 @@ use backup_job::{
     disk_key::{self, Keys},
     nbd::{Connection, Server},
 };
+use parking_lot::Mutex;
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{
     failure::{OrTransient, Result, transient},
     node,
-    parallel::{DATA_THREADS, lock},
+    parallel::DATA_THREADS,
     process::{self, ErrorLog},
 };
 
@@ -211,7 +209,7 @@ impl Disk {
             // All connections share one process, so one flush covers them all.
             self.request("sync", Connection::flush)?;
         }
-        lock(&self.idle).drain(..).for_each(Connection::disconnect);
+        self.idle.lock().drain(..).for_each(Connection::disconnect);
         wait_for_exit(&mut self.server.child, SERVER_TIMEOUT)
             .map_err(|error| format!("qemu-nbd {error}: {}", self.server.log()))
             .or_cannot(format_args!("close disk {}", self.file.display()))
@@ -223,12 +221,12 @@ impl Disk {
         request: impl FnOnce(&mut Connection) -> std::io::Result<T>,
     ) -> Result<T> {
         let action = format_args!("{verb} disk {}", self.file.display());
-        let connection = lock(&self.idle).pop();
+        let connection = self.idle.lock().pop();
         let mut connection = connection.ok_or("qemu-nbd has failed").or_cannot(action)?;
         let result = request(&mut connection)
             .map_err(|error| format!("{error} {}", self.server.log()).trim_end().to_owned())
             .or_cannot(action)?;
-        lock(&self.idle).push(connection);
+        self.idle.lock().push(connection);
         Ok(result)
     }
 }

@@ -2,10 +2,7 @@
 
 use std::{
     panic::resume_unwind,
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicUsize, Ordering::Relaxed},
-    },
+    sync::atomic::{AtomicUsize, Ordering::Relaxed},
     thread,
 };
 
@@ -39,9 +36,4 @@ pub fn map<T: Sync, R: Send>(
     let mut results: Vec<_> = parts?.into_iter().flatten().collect();
     results.sort_by_key(|(number, _)| *number);
     Ok(results.into_iter().map(|(_, result)| result).collect())
-}
-
-/// Locks a mutex. A panic ends the process, so no thread continues with a poisoned one.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

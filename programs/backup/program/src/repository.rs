@@ -16,11 +16,12 @@ pub mod tree;
 use std::{
     collections::{BTreeSet, HashMap},
     path::Path,
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 use backup_job::{FailureKind, StoreAccess};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use rustic_core::{ALL_FILE_TYPES, FileType, Id};
 use serde::{Serialize, de::DeserializeOwned};
 

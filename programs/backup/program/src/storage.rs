@@ -9,23 +9,21 @@ use std::{
     fmt::Display,
     ops::Range,
     path::Path,
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
     thread,
     time::{Duration, Instant},
 };
 
 use backup_job::{Failure, Location, StoreAccess};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 
 use self::traffic::Uploads;
 use crate::{
     failure::{OrTransient, Result, damaged, permanent, transient},
     node,
-    parallel::{self, REQUEST_THREADS, lock},
+    parallel::{self, REQUEST_THREADS},
 };
 
 /// The file that makes a directory a repository.
@@ -278,7 +276,7 @@ impl Storage {
             return;
         }
         let share = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
-        let mut busy_until = lock(&self.busy_until);
+        let mut busy_until = self.busy_until.lock();
         let end = Instant::now().max(*busy_until) + share;
         *busy_until = end;
         drop(busy_until);

@@ -15,7 +15,7 @@ use rustic_core::{FileType, Id, repofile::BlobType};
 use crate::{
     failure::{Result, catch_damage, damaged, permanent, transient},
     node,
-    parallel::{self, REQUEST_THREADS, lock},
+    parallel::{self, REQUEST_THREADS},
     process,
     repository::{
         self, Repository,
@@ -71,7 +71,7 @@ fn write(
     let result = repository.locked(Mode::Shared, || task(repository));
     let is_full = result.is_err() && repository.storage.was_full();
     if observe && (result.is_ok() || is_full) {
-        let used_bytes = *lock(&repository.packed_bytes);
+        let used_bytes = *repository.packed_bytes.lock();
         let free_bytes = repository.storage.free_bytes();
         node::observe(Observation::Space { used_bytes, free_bytes, is_full });
     }

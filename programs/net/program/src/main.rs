@@ -16,7 +16,7 @@ mod service;
 use std::{
     fs::{DirBuilder, File},
     io::Write,
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
     process::ExitCode,
     time::{Duration, Instant},
@@ -25,6 +25,7 @@ use std::{
 use anyhow::{Context, Result};
 use clap::Parser;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use plumbing::{Durability, Replacement};
 
 /// Connects the guests of one host to their networks.
 #[derive(Parser)]
@@ -94,15 +95,10 @@ fn lock(directory: &Path) -> Result<File> {
 
 /// Replaces a file in one step. Only root can read it. With `sync`, a power cut cannot leave it empty.
 fn write_atomically(path: &Path, content: &[u8], sync: bool) -> Result<()> {
-    let temporary = path.with_extension("new");
-    let write = || {
-        let mut file =
-            File::options().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;
-        file.write_all(content)?;
-        if sync {
-            file.sync_all()?;
-        }
-        std::fs::rename(&temporary, path)
-    };
-    write().with_context(|| format!("cannot write {}", path.display()))
+    let durability = if sync { Durability::Content } else { Durability::Volatile };
+    Replacement::new(path, durability)
+        .temporary(path.with_extension("new"))
+        .mode(0o600)
+        .write(content)
+        .with_context(|| format!("cannot write {}", path.display()))
 }

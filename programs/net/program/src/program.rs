@@ -1,13 +1,11 @@
 //! Runs `nft`, `wg` and the like in the network namespace of the calling thread.
 
-use std::{
-    io::Write,
-    process::{Command, Stdio},
-};
+use std::{io::ErrorKind, process::Stdio, time::Duration};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
+use plumbing::{Running, with_deadline};
 
-const TIMEOUT: &str = "20s";
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The program ran and reported an error.
 #[derive(Debug)]
@@ -26,22 +24,24 @@ impl std::error::Error for Failed {}
 
 /// Runs a program with `input`, and returns its output.
 pub fn run(program: &str, arguments: &[impl AsRef<str>], input: &str) -> Result<String> {
-    let mut child = Command::new("timeout")
-        .args(["--signal=KILL", TIMEOUT, program])
+    let mut command = with_deadline(program, TIMEOUT);
+    command
         .args(arguments.iter().map(AsRef::as_ref))
         // With either, wireguard-go would keep the pipes open.
         .env_remove("LOG_LEVEL")
         .env_remove("WG_PROCESS_FOREGROUND")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("cannot start {program}"))?;
-    if let Some(mut stdin) = child.stdin.take() {
-        // If the program has stopped reading, its exit code says why.
-        let _ = stdin.write_all(input.as_bytes());
-    }
-    let output = child.wait_with_output().with_context(|| format!("cannot wait for {program}"))?;
+        .stderr(Stdio::piped());
+    let running =
+        Running::start(&mut command, TIMEOUT).with_context(|| format!("cannot start {program}"))?;
+
+    let timed_out = || anyhow!("{program} did not end within {TIMEOUT:?}");
+    let output = match running.with_input(input.as_bytes()).wait() {
+        Err(error) if error.kind() == ErrorKind::TimedOut => return Err(timed_out()),
+        ended => ended.with_context(|| format!("cannot wait for {program}"))?,
+    };
+
     match output.status.code() {
         Some(0) => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
         Some(127) => {
@@ -52,7 +52,7 @@ pub fn run(program: &str, arguments: &[impl AsRef<str>], input: &str) -> Result<
             };
             bail!("the program {program} is missing; install the package {package}")
         }
-        Some(137) | None => bail!("{program} did not end within {TIMEOUT}"),
+        Some(137) | None => Err(timed_out()),
         Some(_) => {
             // nft repeats the line that it refuses, however long it is.
             let message = String::from_utf8_lossy(&output.stderr);

@@ -1,6 +1,6 @@
 //! Requests to the receivers of alerts.
 
-use std::{net::IpAddr, sync::PoisonError, time::Duration};
+use std::{net::IpAddr, time::Duration};
 
 use domain::{State, limit::truncate_to};
 use reqwest::{Response, Url};
@@ -28,12 +28,12 @@ impl AlertReceiver {
     /// Returns why it did not accept this node's last notification.
     #[must_use]
     pub fn last_failure(&self) -> Option<String> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.failure.lock().clone()
     }
 
     /// Records the result of a delivery.
     pub fn set_failure(&self, failure: Option<String>) {
-        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
+        *self.failure.lock() = failure;
     }
 
     /// Sends a payload and records the result. `key` is the idempotency key, which is the same for a retry.

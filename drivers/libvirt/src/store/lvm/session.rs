@@ -15,7 +15,6 @@ use std::{
 use drivers::pool::lvm::{self, Metadata};
 
 use super::{Folder, San, lun::Lun};
-use crate::host::lock;
 
 const TIMEOUT: Duration = Duration::from_secs(150);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -31,13 +30,13 @@ pub(super) struct Session<'a> {
 
 impl San {
     pub(super) fn session(&self) -> Result<Session<'_>> {
-        let known = lock(&self.device).clone();
+        let known = self.device.lock().clone();
         let paths = match known.map(|device| lvm::paths(&device)).filter(|paths| !paths.is_empty())
         {
             Some(paths) => paths,
             None => {
                 let device = self.group.read()?.device;
-                lvm::paths(lock(&self.device).insert(device))
+                lvm::paths(self.device.lock().insert(device))
             }
         };
         std::fs::create_dir_all(self.root())?;

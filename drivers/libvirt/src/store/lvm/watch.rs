@@ -16,7 +16,7 @@ use super::{
     lun::HostKey,
     session::Session,
 };
-use crate::{disk::encryption::is_layer, host::lock, store::medium::Room};
+use crate::{disk::encryption::is_layer, store::medium::Room};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval of the checks that nothing has called for.
@@ -52,7 +52,7 @@ impl San {
 
     /// The time since a folder was used. `None` while a call uses it.
     fn idle_time(&self, folder: &Folder) -> Option<Duration> {
-        let mut users = lock(&self.users);
+        let mut users = self.users.lock();
         let Users(calls, at) =
             users.entry(folder.clone()).or_insert_with(|| Users(Arc::default(), Instant::now()));
         if Arc::strong_count(calls) > 1 {
@@ -71,7 +71,7 @@ impl Watcher {
         }
         let session = san.session()?;
         let folders = session.folders()?;
-        if folders.is_empty() && !is_slow && lock(&san.users).is_empty() {
+        if folders.is_empty() && !is_slow && san.users.lock().is_empty() {
             return Ok(());
         }
         self.stay_registered(&session, is_slow)?;
@@ -125,7 +125,7 @@ impl Watcher {
 fn release_unused(session: &Session, active: &Active, is_slow: bool) -> Result<()> {
     let san = session.san;
     let mut folders: BTreeSet<Folder> = session.folders()?;
-    folders.extend(lock(&san.users).keys().cloned());
+    folders.extend(san.users.lock().keys().cloned());
     let idle_time = |folder: &Folder| {
         let _user = active.is_open(folder).then(|| san.enter(folder));
         san.idle_time(folder)
@@ -149,7 +149,8 @@ fn release_unused(session: &Session, active: &Active, is_slow: bool) -> Result<(
     };
     let unused: Vec<Folder> = folders.into_iter().filter(is_unused).collect();
     session.release(&metadata, &unused)?;
-    lock(&san.users)
+    san.users
+        .lock()
         .retain(|folder, Users(calls, _)| !unused.contains(folder) || Arc::strong_count(calls) > 1);
     Ok(())
 }

@@ -14,7 +14,6 @@ use serde::Deserialize;
 use super::{LONG_TIMEOUT, Rbd, image_name};
 use crate::{
     disk::{self, in_use::in_use_error},
-    host::lock,
     libvirt::error::io,
     store::{ImageFile, path::DiskPath},
 };
@@ -159,7 +158,7 @@ impl Rbd {
         };
         let base = format!("{BASE_PREFIX}{digest}-{}", disk::qemu_format(image.1));
         if !self.has_image(&base)? {
-            let _importing = lock(&self.pool.importing);
+            let _importing = self.pool.importing.lock();
             self.forget_answers();
             if !self.has_image(&base)? {
                 self.create_image(&base, |partial| {

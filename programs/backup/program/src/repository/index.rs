@@ -12,10 +12,7 @@ use rustic_core::{
 };
 
 use super::{Repository, codec::OVERHEAD, hash, packer::PACK_SIZE, path};
-use crate::{
-    failure::{Result, catch_damage, damaged, transient},
-    parallel::lock,
-};
+use crate::failure::{Result, catch_damage, damaged, transient};
 
 /// The type and id of a blob.
 pub type BlobKey = (BlobType, Id);
@@ -83,7 +80,7 @@ impl<'a> Index<'a> {
         blobs.sort_unstable_by_key(|blob| (blob.key, packs[blob.pack].is_marked));
         let index =
             Index { repository, packs, blobs, damaged_files: loaded.damaged, bytes: loaded.bytes };
-        *lock(&repository.packed_bytes) = Some(index.packed_bytes());
+        *repository.packed_bytes.lock() = Some(index.packed_bytes());
         Ok(index)
     }
 

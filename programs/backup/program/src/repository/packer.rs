@@ -3,14 +3,12 @@
 use std::{
     collections::{HashMap, HashSet},
     mem::take,
-    sync::{
-        Mutex,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
     time::{Duration, Instant},
 };
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use rustic_core::{FileType, Id, jiff::Timestamp, repofile::BlobType};
 use serde::Serialize;
 use serde_json::json;
@@ -22,10 +20,7 @@ use super::{
     path,
     presence::Presence,
 };
-use crate::{
-    failure::{OrTransient, Result, transient},
-    parallel::lock,
-};
+use crate::failure::{OrTransient, Result, transient};
 
 /// The size at which a pack is written. It is restic's default.
 pub(super) const PACK_SIZE: usize = 16 << 20;
@@ -100,7 +95,7 @@ impl<'a> Packer<'a> {
     pub fn is_stored(&self, key: BlobKey) -> Result<bool> {
         for pack in self.index.copies(key).map(|blob| &self.index.packs[blob.pack]) {
             if !pack.is_marked && !pack.is_damaged && self.presence.has(pack.id, pack.size)? {
-                lock(&self.needed).insert(pack.id, pack.size);
+                self.needed.lock().insert(pack.id, pack.size);
                 return Ok(true);
             }
         }
@@ -110,16 +105,17 @@ impl<'a> Packer<'a> {
     /// Adds a blob unless the store has it, and returns its id.
     pub fn add(&self, blob_type: BlobType, content: &[u8]) -> Result<Id> {
         let id = hash(content);
-        if self.is_stored((blob_type, id))? || !lock(&self.added).insert((blob_type, id)) {
+        if self.is_stored((blob_type, id))? || !self.added.lock().insert((blob_type, id)) {
             return Ok(id);
         }
         let (sealed, is_compressed) = self.index.repository.codec.seal_blob(content)?;
         let length = stored_length(&sealed)?;
         let uncompressed_length = is_compressed.then(|| stored_length(content)).transpose()?;
-        let mut pack = lock(match blob_type {
+        let pack = match blob_type {
             BlobType::Data => &self.data,
             BlobType::Tree => &self.trees,
-        });
+        };
+        let mut pack = pack.lock();
         let offset = pack.content.len();
         pack.blobs.push(PackedBlob { id, blob_type, offset, length, uncompressed_length });
         pack.content.extend_from_slice(&sealed);
@@ -134,7 +130,7 @@ impl<'a> Packer<'a> {
     /// Makes all blobs durable and indexed. Returns the bytes by which the store has grown.
     pub fn finish(self) -> Result<u64> {
         for pack in [&self.data, &self.trees] {
-            let pack = take(&mut *lock(pack));
+            let pack = take(&mut *pack.lock());
             if !pack.blobs.is_empty() {
                 self.write_pack(pack)?;
             }
@@ -150,7 +146,7 @@ impl<'a> Packer<'a> {
         let repository = self.index.repository;
         repository.require_unlocked(Mode::Shared)?;
         let presence = Presence::new(repository, self.index.packs.len());
-        for (id, size) in lock(&self.needed).iter() {
+        for (id, size) in self.needed.lock().iter() {
             if !presence.has(*id, *size)? {
                 let path = path(FileType::Pack, id);
                 return Err(transient(format!(
@@ -167,7 +163,7 @@ impl<'a> Packer<'a> {
         let usable =
             || storage.free_bytes().map(|free| free.saturating_sub(self.index.reserve(free)));
         let is_scarce = usable().is_some_and(|bytes| bytes < AMPLE_BYTES);
-        let _alone = is_scarce.then(|| lock(&self.scarce_space));
+        let _alone = is_scarce.then(|| self.scarce_space.lock());
         if is_scarce && usable().is_some_and(|bytes| bytes < content.len() as u64) {
             return Err(storage.full("the rest of its space is reserved for prunes"));
         }
@@ -183,20 +179,20 @@ impl<'a> Packer<'a> {
         self.upload(&id, &content)?;
         let size = content.len() as u64;
         self.added_bytes.fetch_add(size, Relaxed);
-        lock(&repository.packed_bytes).iter_mut().for_each(|bytes| *bytes += size);
-        lock(&self.needed).insert(id, size);
-        lock(&self.unindexed).push(WrittenPack { id, blobs, time: Timestamp::now().to_string() });
-        let is_due = lock(&self.indexed_at).elapsed() > INDEX_INTERVAL;
+        repository.packed_bytes.lock().iter_mut().for_each(|bytes| *bytes += size);
+        self.needed.lock().insert(id, size);
+        self.unindexed.lock().push(WrittenPack { id, blobs, time: Timestamp::now().to_string() });
+        let is_due = self.indexed_at.lock().elapsed() > INDEX_INTERVAL;
         self.write_index(if is_due { 1 } else { INDEX_PACKS })
     }
 
     fn write_index(&self, least_packs: usize) -> Result<()> {
-        let mut unindexed = lock(&self.unindexed);
+        let mut unindexed = self.unindexed.lock();
         let blobs: usize = unindexed.iter().map(|pack| pack.blobs.len()).sum();
         if unindexed.len() >= least_packs || blobs >= PACK_BLOBS {
             let file = json!({ "packs": take(&mut *unindexed) });
             drop(unindexed);
-            *lock(&self.indexed_at) = Instant::now();
+            *self.indexed_at.lock() = Instant::now();
             let size = self.index.repository.write_json(FileType::Index, &file)?;
             self.added_bytes.fetch_add(size, Relaxed);
         }

@@ -1,11 +1,12 @@
 //! Finds out whether packs exist, with a number of requests that follows the job's size rather than the store's.
 
-use std::{collections::HashMap, sync::Mutex};
+use std::collections::HashMap;
 
+use parking_lot::Mutex;
 use rustic_core::{FileType, Id};
 
 use super::{Repository, path};
-use crate::{failure::Result, parallel::lock};
+use crate::failure::Result;
 
 /// The files in one response of an S3 listing.
 const PAGE: usize = 1000;
@@ -32,7 +33,7 @@ impl<'a> Presence<'a> {
 
     /// Whether the store has the pack in its full size.
     pub(super) fn has(&self, id: Id, size: u64) -> Result<bool> {
-        let mut known = lock(&self.known);
+        let mut known = self.known.lock();
         if !known.is_listed && !known.sizes.contains_key(&id) {
             if known.sizes.len() < self.pages {
                 let found = self.repository.storage.size(&path(FileType::Pack, &id))?;

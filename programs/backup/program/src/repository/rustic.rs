@@ -1,12 +1,10 @@
 //! The work that `rustic_core` does: creating a repository, opening its key, and pruning.
 
-use std::{
-    ops::Range,
-    sync::{Arc, Mutex},
-};
+use std::{ops::Range, sync::Arc};
 
 use backup_job::{Failure, FailureKind};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use rustic_core::{
     BytesList, ConfigOptions, Credentials, ErrorKind, FileType, Id, KeyOptions, LimitOption,
     OpenStatus, PruneOptions, ReadBackend, Repository, RepositoryBackends, RepositoryOptions,
@@ -17,7 +15,6 @@ use super::{codec::Codec, hash, list, packer::PACK_SIZE, path};
 use crate::{
     failure::{Result, damaged, failure},
     node,
-    parallel::lock,
     storage::{CONFIG, Storage},
 };
 
@@ -102,14 +99,14 @@ struct Backend {
 impl Backend {
     fn record<T>(&self, result: Result<T>) -> RusticResult<T> {
         result.map_err(|failure| {
-            lock(&self.failure).get_or_insert(failure);
+            self.failure.lock().get_or_insert(failure);
             RusticError::new(ErrorKind::Backend, "the storage failed")
         })
     }
 
     fn explain(&self, error: &RusticError) -> Failure {
         let location = &self.storage.location;
-        if let Some(failure) = lock(&self.failure).take() {
+        if let Some(failure) = self.failure.lock().take() {
             failure
         } else if error.is_incorrect_password() {
             let message = format!("the password does not open store {location}");

@@ -4,13 +4,14 @@
 
 use std::{
     fs::{self, DirBuilder, File},
-    io::{self, ErrorKind, Read, Seek, SeekFrom, Write},
+    io::{self, ErrorKind, Read, Seek, SeekFrom},
     ops::Range,
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };
 
 use bytes::Bytes;
+use plumbing::{Durability, Replacement};
 
 use super::{Attempt, Entry, Fault, Files, join, temporary_name};
 
@@ -61,12 +62,13 @@ impl Files for Directory {
     }
 
     fn write(&self, path: &str, content: &Bytes) -> Attempt<()> {
-        let (temporary, path) = (self.0.join(temporary_name(path)), self.0.join(path));
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
-        (file.write_all(content))
-            .and_then(|()| file.sync_all())
-            .and_then(|()| fs::rename(&temporary, &path))
-            .inspect_err(|_| drop(fs::remove_file(&temporary)))?;
+        let temporary = self.0.join(temporary_name(path));
+        let path = self.0.join(path);
+        Replacement::new(&path, Durability::Content)
+            .temporary(temporary)
+            .mode(0o600)
+            .write(content)?;
+
         // The directory may be new, and the thread that created it may not have synced its parent yet.
         let mut directories = path.ancestors().skip(1).take_while(|it| it.starts_with(&self.0));
         Ok(directories.try_for_each(sync_directory)?)

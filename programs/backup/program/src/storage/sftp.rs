@@ -7,13 +7,14 @@ use std::{
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     process::Stdio,
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 use backup_job::StoreSecret;
 use bytes::{Bytes, BytesMut};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use openssh_sftp_client::{self as client, SftpOptions, error::SftpErrorKind};
+use parking_lot::Mutex;
 use tokio::{io::AsyncSeekExt, process::Child, runtime::Runtime};
 
 use super::{
@@ -21,7 +22,6 @@ use super::{
 };
 use crate::{
     failure::{Result, permanent},
-    parallel::lock,
     process::{self, ErrorLog},
 };
 
@@ -172,7 +172,7 @@ impl Sftp {
     }
 
     fn connection(&self) -> Attempt<Arc<Connection>> {
-        let mut current = lock(&self.connection);
+        let mut current = self.connection.lock();
         if let Some(connection) = &*current {
             return Ok(connection.clone());
         }
@@ -190,7 +190,7 @@ impl Sftp {
         let connection = self.connection()?;
         let result = self.runtime.block_on(self.traffic.watch(requests(&connection.sftp)));
         if matches!(result, Err(Fault::Temporary(_))) {
-            lock(&self.connection).take_if(|current| Arc::ptr_eq(current, &connection));
+            self.connection.lock().take_if(|current| Arc::ptr_eq(current, &connection));
         }
         result
     }

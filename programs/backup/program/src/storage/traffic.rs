@@ -3,19 +3,17 @@
 use std::{
     pin::pin,
     sync::{
-        Arc, Condvar, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering::Relaxed},
     },
     time::Duration,
 };
 
+use parking_lot::{Condvar, Mutex};
 use tokio::time::{Instant, timeout};
 
 use super::{Attempt, Fault};
-use crate::{
-    node,
-    parallel::{DATA_THREADS, lock},
-};
+use crate::{node, parallel::DATA_THREADS};
 
 /// The longest silence before a request has moved data.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -62,10 +60,14 @@ impl Uploads {
     }
 
     pub(super) fn run(&self, upload: impl FnOnce() -> Attempt<()>) -> Attempt<()> {
-        let counts = self.ended.wait_while(lock(&self.counts), |(running, max)| running >= max);
-        counts.unwrap_or_else(PoisonError::into_inner).0 += 1;
+        let mut counts = self.counts.lock();
+        self.ended.wait_while(&mut counts, |(running, max)| running >= max);
+        counts.0 += 1;
+        // Uploads run side by side, without the lock.
+        drop(counts);
+
         let result = upload();
-        let (running, max) = &mut *lock(&self.counts);
+        let (running, max) = &mut *self.counts.lock();
         *running -= 1;
         if matches!(result, Err(Fault::Temporary(_))) {
             *max = max.div_ceil(2);
@@ -106,7 +108,7 @@ mod tests {
         let uploads = Uploads::new();
         for expected in [4, 2, 1, 1] {
             let _ = uploads.run(|| Err(Fault::Temporary(String::new())));
-            assert_eq!(*lock(&uploads.counts), (0, expected));
+            assert_eq!(*uploads.counts.lock(), (0, expected));
         }
     }
 }

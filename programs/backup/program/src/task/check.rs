@@ -1,17 +1,15 @@
 //! Finds damage in a store, and the backups that it affects.
 
-use std::{
-    collections::{BTreeSet, HashMap, HashSet},
-    sync::Mutex,
-};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
+use parking_lot::Mutex;
 use rustic_core::{FileType, Id, repofile::BlobType};
 
 use super::require_unpruned;
 use crate::{
     failure::{Result, catch_damage},
     node,
-    parallel::{self, DATA_THREADS, lock},
+    parallel::{self, DATA_THREADS},
     repository::{
         self, Repository,
         index::{Blob, BlobKey, Index},
@@ -76,7 +74,7 @@ pub fn inspect(repository: &Repository, read_percent: u8) -> Result<Findings> {
         .map(|(backup, _)| backup.entry.backup.clone())
         .collect();
     damaged_backups.dedup();
-    let problems = lock(&checker.problems).iter().take(MAX_PROBLEMS).cloned().collect();
+    let problems = checker.problems.lock().iter().take(MAX_PROBLEMS).cloned().collect();
     Ok(Findings { damaged_backups, damaged_files, problems })
 }
 
@@ -86,7 +84,7 @@ fn problem(path: &str, state: &str) -> String {
 
 impl Checker<'_> {
     fn report_pack(&self, id: &Id, state: &str) {
-        lock(&self.problems).insert(problem(&repository::path(FileType::Pack, id), state));
+        self.problems.lock().insert(problem(&repository::path(FileType::Pack, id), state));
     }
 
     /// Returns the paths of the damaged packs.
@@ -132,14 +130,14 @@ impl Checker<'_> {
 
     /// A lost index file can have thousands of blobs.
     fn report(&self, problem: String) {
-        let mut problems = lock(&self.problems);
+        let mut problems = self.problems.lock();
         if problems.len() < MAX_PROBLEMS {
             problems.insert(problem);
         }
     }
 
     fn is_complete(&self, id: Id, depth: usize) -> Result<bool> {
-        if let Some(is_complete) = lock(&self.trees).get(&id) {
+        if let Some(is_complete) = self.trees.lock().get(&id) {
             return Ok(*is_complete);
         }
         let nodes = match catch_damage(tree::read(self.index, id))? {
@@ -155,7 +153,7 @@ impl Checker<'_> {
                 is_complete &= self.is_complete(subtree, depth + 1)?;
             }
         }
-        lock(&self.trees).insert(id, is_complete);
+        self.trees.lock().insert(id, is_complete);
         Ok(is_complete)
     }
 }

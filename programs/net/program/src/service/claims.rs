@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     net::IpAddr,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -11,8 +11,9 @@ use domain::{
     network::{Prefix, Via},
     vm::Mac,
 };
+use parking_lot::Mutex;
 
-use super::{View, Views, current, lock, socket::Datagrams};
+use super::{View, Views, current, socket::Datagrams};
 
 /// An older claim may have been overtaken by one on another host.
 const LIFETIME: Duration = Duration::from_secs(30);
@@ -26,7 +27,7 @@ impl Claims {
     pub fn record(&self, view: &View, device: u32, address: IpAddr) {
         let Some((mac, nic)) = view.nic(device) else { return };
         if nic.allowed.contains(&Prefix::from(address)) {
-            lock(&self.0).insert(address, (mac, Instant::now()));
+            self.0.lock().insert(address, (mac, Instant::now()));
             self.pending(view);
         }
     }
@@ -34,7 +35,7 @@ impl Claims {
     /// Drops the claims that have expired or whose route has followed, and returns the others.
     pub fn pending(&self, view: &View) -> Vec<(Mac, IpAddr)> {
         let route = |address: &IpAddr| view.namespace()?.routes.get(&Prefix::from(*address));
-        let mut claims = lock(&self.0);
+        let mut claims = self.0.lock();
         claims.retain(|address, (mac, time)| {
             time.elapsed() < LIFETIME && route(address) != Some(&Via::Nic(*mac))
         });

@@ -6,19 +6,18 @@ use std::{
     io,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     path::PathBuf,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Duration,
 };
 
 use domain::vm::Mac;
+use parking_lot::Mutex;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpStream, UdpSocket},
     task::JoinSet,
     time::timeout,
 };
-
-use super::lock;
 
 /// A guest's own timeout is usually as long.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -47,7 +46,7 @@ pub struct Permit(Arc<Forwarder>, Mac);
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut permits = lock(&self.0.permits);
+        let mut permits = self.0.permits.lock();
         if let Some(count @ 2..) = permits.remove(&self.1) {
             permits.insert(self.1, count - 1);
         }
@@ -60,7 +59,7 @@ impl Forwarder {
     }
 
     pub fn permit(self: &Arc<Self>, nic: Mac) -> Option<Permit> {
-        let mut permits = lock(&self.permits);
+        let mut permits = self.permits.lock();
         let count = permits.get(&nic).copied().unwrap_or(0);
         if count >= PERMITS_PER_NIC_MAX || permits.values().sum::<usize>() >= PERMITS_MAX {
             return None;

@@ -4,13 +4,14 @@
 use std::{
     collections::BTreeMap,
     net::SocketAddr,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use domain::network::HostNumber;
+use parking_lot::Mutex;
 
-use super::{View, Views, current, lock, socket::Datagrams};
+use super::{View, Views, current, socket::Datagrams};
 use crate::layout;
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -23,7 +24,7 @@ pub struct Heartbeats(Arc<Mutex<BTreeMap<HostNumber, Instant>>>);
 
 impl Heartbeats {
     pub fn ages_ms(&self, view: &View) -> Vec<(HostNumber, u64)> {
-        let mut heartbeats = lock(&self.0);
+        let mut heartbeats = self.0.lock();
         heartbeats.retain(|peer, _| view.plan.peers.contains_key(peer));
         let age = |time: &Instant| u64::try_from(time.elapsed().as_millis()).unwrap_or(u64::MAX);
         heartbeats.iter().map(|(peer, time)| (*peer, age(time))).collect()
@@ -43,7 +44,7 @@ pub async fn serve(socket: Datagrams, views: Views, heartbeats: Heartbeats) {
                 let Some(SocketAddr::V6(from)) = packet.from else { continue };
                 let (view, peer) = (current(&views), from.ip().segments()[7]);
                 let is_first = view.plan.peers.contains_key(&peer)
-                    && lock(&heartbeats.0).insert(peer, Instant::now()).is_none();
+                    && heartbeats.0.lock().insert(peer, Instant::now()).is_none();
                 if is_first {
                     send(&socket, &view, peer);
                 }

@@ -1,10 +1,6 @@
 //! Uploads of files for new images: as one stream or, from browsers, in chunks with one request each.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use actors::IncomingFile;
 use domain::{
@@ -14,6 +10,7 @@ use domain::{
     setting::Key,
 };
 use drivers::{DriverError, ErrorKind};
+use parking_lot::Mutex;
 use proto::{
     convert::invalid,
     v1::{self, images_client::ImagesClient, uploads_server::Uploads},
@@ -133,8 +130,7 @@ impl Api {
             self.start_upload(&caller, key.clone(), size_bytes, view.setting(Key::DiskFullPercent))
                 .await?;
         }
-        let sender =
-            self.chunked_uploads.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
+        let sender = self.chunked_uploads.lock().get(&key).cloned();
         let not_found = || {
             let message =
                 "no such upload is in progress on this node; send the file again from its start";
@@ -166,16 +162,16 @@ impl Api {
         }
         check_size(size_bytes)?;
         let all = self.chunked_uploads.clone();
-        all.lock().unwrap_or_else(PoisonError::into_inner).remove(&key);
+        all.lock().remove(&key);
         let permit = self.upload_permits.acquire(caller)?;
         let incoming =
             self.images.receive(full_percent, None, size_bytes).await.map_err(to_status)?;
         let (sender, chunks) = mpsc::channel(1);
-        all.lock().unwrap_or_else(PoisonError::into_inner).insert(key, sender);
+        all.lock().insert(key, sender);
         tokio::spawn(async move {
             write_chunks(incoming, size_bytes, chunks).await;
             drop(permit);
-            let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut all = all.lock();
             all.retain(|_, sender| !sender.is_closed());
         });
         Ok(())
