@@ -2,7 +2,6 @@
 //! removed.
 
 use std::{
-    io::Write as _,
     os::unix::fs::DirBuilderExt as _,
     path::{Path, PathBuf},
 };

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, DirBuilder, File, OpenOptions},
-    io::{self, Write as _},
+    io,
     os::unix::fs::{DirBuilderExt, FileExt},
     path::PathBuf,
 };
@@ -278,6 +278,8 @@ impl ChainFiles {
 
 #[cfg(test)]
 mod tests {
+    use std::io::Write;
+
     use domain::audit::Chain;
 
     use super::*;
