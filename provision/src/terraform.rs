@@ -4,6 +4,7 @@
 mod apply;
 mod check;
 mod config;
+mod derived;
 mod difference;
 mod docs;
 mod identity;
@@ -11,12 +12,15 @@ mod plan;
 mod private;
 mod refresh;
 mod run;
+mod safeguard;
 mod schema;
 mod server;
 mod service;
+mod snapshots;
 mod surprises;
 mod value;
 mod vm;
+mod withhold;
 
 pub use docs::render_docs;
 pub use server::serve;

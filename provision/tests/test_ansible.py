@@ -37,6 +37,7 @@ def test_module_changes_once_and_never_in_check_mode():
     changed, text = play("--check", "--diff", objects=larger, power="stopped", project="red")
     assert changed == 1 and '+    "memory_mib": "512"' in text and '+    "power": "stopped"' in text, text
     assert "(another secret)" in text and "hunter2" not in text
+    assert "vm-group idle: `power: stopped` does not apply" in text
     assert get("vm get web -p red")["phase"] == "running"
     assert [play(objects=OBJECTS, power="stopped")[0] for _ in range(2)] == [1, 0]
     assert get("vm get web -p red")["phase"] == "stopped"

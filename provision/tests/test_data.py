@@ -14,6 +14,7 @@ from examples import SMALL, in_days, ref
 IMAGE = {"image.os": {"name": "os"}}
 VM = {**SMALL, "name": "db", "root_disk_mib": 16}
 VOLUME = {"name": "data", "size_mib": 16, "vm": ref("vm.db", "id")}
+LATE = "${terraform_data.late.output}"
 
 
 def fails(tofu, *arguments, **options):
@@ -195,11 +196,15 @@ def test_changes_by_hand_destroy_no_other_vm(tofu):
     assert "VM group web shrinks from 2 to 1" in words(tofu.text)
 
 
-def test_successor_that_lacks_encryption_is_announced(tofu):
+def test_successor_inherits_encryption_or_the_plan_warns(tofu):
     novacron("secret init")
     tofu.apply(IMAGE | {"vm.db": VM})
     novacron("vm move-disks db --encrypt")
-    assert tofu.plan(IMAGE | {"vm.db": VM | {"user_data": "#!/two"}}) == {"vm.db": "delete-create"}
+    assert tofu.plan(IMAGE | {"vm.db": VM | {"encrypt": False}}) == {"vm.db": "update"}
+    tofu.apply(IMAGE | {"vm.db": VM | {"user_data": "#!/two"}}, {"vm.db": "delete-create"})
+    assert get("vm get db")["spec"]["encrypt"]
+
+    assert tofu.plan(IMAGE | {"vm.db": VM | {"name": "other"}}) == {"vm.db": "delete-create"}
     assert "The successor of VM db lacks `encrypt = true`" in words(tofu.text)
 
 
@@ -234,7 +239,7 @@ def test_protection_fails_the_plan(tofu):
         ({"user_data": "#!/two", "placement": {"host_labels": {"disk": "sdd"}}}, "no host of 3"),
         ({"user_data": "#!/two", "firmware": "efi"}, "firmware"),
         ({"user_data": "#!/two", "devices": {"gpu": 1}}, "gpu"),
-        ({"user_data": "${terraform_data.late.output}", "nics": [{"network": "nope"}]}, "nope"),
+        ({"user_data": "#!/two", "network_config": LATE, "nics": [{"network": "nope"}]}, "nope"),
     ],
 )
 def test_replacement_is_checked_before_anything_is_deleted(tofu, edit, message):

@@ -78,7 +78,8 @@ def check_coverage(schemas, resources):
             if not is_input or name in LOCAL | examples.NEED_OTHER_SERVERS.get(kind, set()) or name.endswith("_wo"):
                 continue
             values = [it[key] for it in own for key in (name, f"{name}_wo") if key in it]
-            is_fixed = "replaces the object" in attribute.get("description", "")
+            description = attribute.get("description", "")
+            is_fixed = "replaces the object" in description or "only to the creation" in description
             assert values or (is_fixed and name == "project"), f"no example sets {kind}.{name}"
             assert is_fixed or any(isinstance(it, tuple) for it in values), f"no example changes {kind}.{name}"
 

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use super::{
     Warning, check,
-    config::{timeout, wanted},
+    config::{inherits_encryption, timeout, wanted},
     difference::Difference,
     identity,
     private::Private,
@@ -15,8 +15,9 @@ use super::{
     run::Run,
     value::resolve,
     vm,
+    withhold::Reason,
 };
-use crate::{Attribute, Cluster, Connection, Kind, Source, Values, get, text};
+use crate::{Attribute, Cluster, Connection, Kind, Sent, Source, Values, get, text};
 
 /// The user has pressed Ctrl-C.
 #[derive(Debug, thiserror::Error)]
@@ -57,16 +58,37 @@ impl Apply<'_> {
             (Some(prior), Some(planned)) => {
                 until_stopped(stopped, self.update(&prior, planned, config)).await
             }
-            (Some(prior), None) => until_stopped(stopped, self.delete(&prior)).await,
+            (Some(prior), None) => {
+                let deleted = until_stopped(stopped, self.delete(&prior)).await;
+                deleted.inspect_err(|_| self.run.snapshots.cancel())
+            }
             (None, None) => Ok(()),
         }
     }
 
+    /// Makes room for a new snapshot. Returns whether it exists already, because an unknown name or VM has turned out equal.
+    async fn prepare_snapshot(&self, cluster: &Cluster<'_>, wanted: &Values) -> Result<bool> {
+        let Some(vm) = identity::read_vm(cluster, wanted, get(wanted, "vm")).await else {
+            return Ok(false);
+        };
+
+        self.run.snapshots.delete(cluster, Some(text(&vm, "id"))).await?;
+        Ok(self.run.snapshots.stays(text(&vm, "id"), text(wanted, "name")))
+    }
+
     async fn create(&mut self, planned: Values, config: &Values) -> Result<()> {
-        let (kind, wanted) = (self.kind, wanted(self.kind, &planned, config));
+        let kind = self.kind;
+        let mut wanted = wanted(kind, &planned, config);
+        if inherits_encryption(config) && self.run.was_encrypted(kind, &wanted) {
+            wanted.insert("encrypt".to_owned(), true.into());
+        }
+
         let cluster = Cluster::new(self.connection, timeout(&planned, "create")?);
+        let exists = kind.name == "snapshot" && self.prepare_snapshot(&cluster, &wanted).await?;
+
         // Only a download is interrupted. The state must learn of every object that a call creates.
         let created = match kind.needs_files(&wanted) {
+            _ if exists => Ok(Sent::default()),
             true => until_stopped(self.stopped.clone(), cluster.create(kind, &wanted)).await,
             false => cluster.create(kind, &wanted).await,
         };
@@ -132,7 +154,13 @@ impl Apply<'_> {
             Difference { kind, prior, config, state: &planned, wanted: &wanted, private: &private };
         let changed = difference.attributes(&cluster, self.run).await;
         let current = read().await?;
-        let pending = difference.pending(&cluster, &current, &changed).await;
+        let mut pending = difference.pending(&cluster, &current, &changed).await;
+        let withheld = difference.withhold(&cluster, self.run, &current, &mut pending).await;
+
+        // The VM stays, and its destroyed snapshots may be in the way of the change.
+        if kind.name == "vm" {
+            self.run.snapshots.delete(&cluster, Some(text(&current, "id"))).await?;
+        }
 
         // Another volume of that host may have sent the VM there meanwhile.
         if let Some((migration, _)) = difference.migration(&cluster, &current).await
@@ -154,6 +182,18 @@ impl Apply<'_> {
             self.private.record_secret(&path, &wanted);
         }
 
+        self.private
+            .withheld
+            .retain(|name, _| changed.iter().all(|attribute| attribute.name != *name));
+        for (attribute, reason) in
+            withheld.into_iter().filter(|(_, reason)| *reason != Reason::Cloned)
+        {
+            self.private
+                .withheld
+                .insert(attribute.name.clone(), difference.kept_value(&current, attribute));
+            self.warnings.push(reason.warning(kind, prior, &attribute.name));
+        }
+
         if !changed.is_empty() || vm::allows_restart_now(prior, &planned) {
             vm::restart(&cluster, kind, &read().await?, &planned).await?;
             vm::await_ready(&cluster, kind, &current, &planned).await?;
@@ -173,9 +213,26 @@ impl Apply<'_> {
         let cluster = Cluster::new(self.connection, timeout(prior, "delete")?);
         let key = identity::key(self.kind, prior, &self.private);
         if let Some(current) = cluster.read(self.kind, &key).await? {
-            cluster.delete(self.kind, &current).await?;
+            if self.kind.name == "snapshot" {
+                self.destroy_snapshot(&cluster, key).await?;
+            } else {
+                cluster.delete(self.kind, &current).await?;
+                self.run.record_deleted(self.kind, &current);
+            }
         }
         self.state = None;
+        Ok(())
+    }
+
+    async fn destroy_snapshot(&self, cluster: &Cluster<'_>, mut key: Values) -> Result<()> {
+        let vm = identity::read_vm(cluster, &key, get(&key, "vm")).await;
+        key.extend(vm.map(|vm| ("vm".to_owned(), get(&vm, "id").clone())));
+
+        // At the end of the run, Terraform shows no more errors.
+        if !self.private.is_superseded {
+            cluster.check(&self.kind.deletion(&key)).await?;
+        }
+        self.run.snapshots.add(key, self.private.is_superseded);
         Ok(())
     }
 

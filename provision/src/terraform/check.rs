@@ -5,10 +5,13 @@
 
 use std::path::Path;
 
-use anyhow::{Error, Result, anyhow};
+use anyhow::{Error, Result, anyhow, ensure};
 use client::{Code, v1};
 
-use super::{Warning, difference::Difference, plan::Planner, value::has_unknown, vm};
+use super::{
+    Warning, difference::Difference, identity, plan::Planner, value::has_unknown, vm,
+    withhold::is_project_with_disks,
+};
 use crate::{Attribute, Cluster, Values, dry_run::Refusal, get, text};
 
 /// The result of checking both halves of a replacement.
@@ -70,7 +73,7 @@ impl Planner<'_> {
     }
 
     /// Warns of an image's file that does not exist. Another resource may still make it.
-    fn missing_files(&self, wanted: &Values) -> Vec<Warning> {
+    pub(super) fn missing_files(&self, wanted: &Values) -> Vec<Warning> {
         let files = ["disk", "iso"].map(|name| get(wanted, name)).into_iter();
         let paths = files.filter(|file| !has_unknown(file)).filter_map(|file| file.as_str());
         let missing = paths.filter(|path| !path.contains("://") && !Path::new(path).exists());
@@ -143,10 +146,15 @@ impl Planner<'_> {
             return Err(self.protected(current, refusal));
         }
 
-        // The plan says that it is destroyed. Only disks that cannot come back need a word.
-        run.outcome
-            .warnings
-            .retain(|warning| !["disks", "detach"].contains(&warning.what.as_str()));
+        // The plan says that it is destroyed, which includes a detachment.
+        run.outcome.warnings.retain(|warning| warning.what != "detach");
+        if self.kind.name == "snapshot" {
+            let summary = format!(
+                "{} is deleted for good, unless its VM is destroyed too",
+                self.kind.describe(current)
+            );
+            return Ok(vec![(summary, "`novacron vm undelete` then brings both back.".to_owned())]);
+        }
         Ok(warnings(self.cluster, &run.outcome))
     }
 
@@ -158,8 +166,34 @@ impl Planner<'_> {
         }
         anyhow!(
             "{subject} cannot be deleted or replaced, since VM {vm} is protected; first apply \
-             `deletion_protection = false` alone"
+             `deletion_protection = false` alone or, if others have set it, run `novacron vm update {vm} \
+             --deletion-protection false`"
         )
+    }
+
+    /// Refuses the replacements whose harm no dry run of their own calls shows.
+    async fn ensure_replaceable(&self, current: &Values, wanted: &Values) -> Result<()> {
+        let subject = self.kind.describe(current);
+        ensure!(
+            !is_project_with_disks(self.kind, current),
+            "{subject} cannot be renamed or replaced, since its VMs and volumes would lose their data; keep it, and add \
+             the new project as another resource"
+        );
+        ensure!(
+            self.missing_files(wanted).is_empty(),
+            "{subject} would be deleted, and the file of its successor is missing; correct the path or, if this run makes \
+             the file, first apply that resource with `-target`"
+        );
+
+        let source = get(wanted, "from_vm");
+        if let Some(name) = source.as_str().filter(|_| !has_unknown(source)) {
+            let is_planned = self.run.vm(identity::project(self.cluster, wanted), name).is_some();
+            ensure!(
+                is_planned || identity::read_vm(self.cluster, wanted, source).await.is_some(),
+                "{subject} would be deleted, and there is no VM {name} for its successor; undo the edit, or name another VM"
+            );
+        }
+        Ok(())
     }
 
     pub(super) async fn check_replacement(
@@ -168,6 +202,8 @@ impl Planner<'_> {
         state: &Values,
         wanted: &Values,
     ) -> Result<Replacement> {
+        self.ensure_replaceable(current, wanted).await?;
+
         let mut calls = self.kind.deletion(current);
         let creation = calls.len();
         calls.extend(self.kind.creation(&known(wanted)));
@@ -175,7 +211,6 @@ impl Planner<'_> {
         let run = self.cluster.dry_run(&calls, None).await?;
         let mut checked =
             Replacement { warnings: warnings(self.cluster, &run.outcome), error: None };
-        checked.warnings.extend(self.missing_files(wanted));
 
         if let Some(refusal) = run.refusals.iter().find(|refusal| refusal.is_protection()) {
             checked.error = Some(self.protected(current, refusal));

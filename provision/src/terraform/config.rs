@@ -63,10 +63,16 @@ fn with_secrets(kind: &Kind, state: &Values, config: &Values) -> Values {
 
 /// Returns the [complete](Kind::complete) values that a plan stands for, with the configuration's write-only secrets.
 pub(super) fn wanted(kind: &Kind, state: &Values, config: &Values) -> Values {
-    let mut values = with_secrets(kind, state, config);
-    // The cluster chooses these.
+    // The cluster chooses these. Drop them first, or an unknown write-only secret would count as removed.
+    let mut values = state.clone();
     values.retain(|name, value| !(has_unknown(value) && get(config, name).is_null()));
-    kind.complete(&vm::wanted(kind, values))
+
+    kind.complete(&vm::wanted(kind, with_secrets(kind, &values, config)))
+}
+
+/// Whether a successor is encrypted if its predecessor was. The configuration, a snapshot or a cloud may decide instead.
+pub(super) fn inherits_encryption(config: &Values) -> bool {
+    ["encrypt", "from", "rent"].iter().all(|name| get(config, name).is_null())
 }
 
 /// Returns the configuration with the values that the provider sets. `project` is that of objects which name none.

@@ -9,6 +9,7 @@ use super::{
     private::Private,
     refresh::{CHANGED_SECRET, without_secrets},
     run::Run,
+    schema::is_check_of_creation,
     value::{at, is_absent, set_at},
     vm,
 };
@@ -87,6 +88,7 @@ impl Difference<'_> {
                 && attribute.source == Source::Request
                 && attribute.input.change == Change::Never;
             let is_same = is_adopted
+                || is_check_of_creation(attribute)
                 || cluster.is_same(attribute, text(prior, "project"), values).await
                 || (identity::is_origin(kind, attribute)
                     && identity::keeps_origin(cluster, run, kind, [prior, state], private).await);
@@ -118,14 +120,24 @@ impl Difference<'_> {
     ) -> Vec<&'static Attribute> {
         let label = vm::missing_label(self.kind, current)
             .filter(|label| changed.iter().all(|other| other.name != label.name));
-        let candidates = changed.iter().copied().chain(label).collect();
+        let missing = changed.iter().copied().filter(|row| !self.has_already(current, row));
+        let candidates = missing.chain(label).collect();
 
         cluster.pending(self.kind, (current, &self.wanted_of(current)), candidates).await
     }
 
     /// Returns the calls that give the object its `pending` attributes.
     pub(super) fn calls(&self, current: &Values, pending: &[&'static Attribute]) -> Vec<Call> {
-        let wanted = self.wanted_of(current);
+        let mut wanted = self.wanted_of(current);
+
+        // Some calls send the whole object, and would undo the changes by others that stay. A rebuild has the file's image.
+        let stays = |name: &String| {
+            self.private.drift.contains_key(name)
+                && name != "image"
+                && pending.iter().all(|attribute| attribute.name != *name)
+        };
+        wanted.extend(self.kind.complete(current).into_iter().filter(|(name, _)| stays(name)));
+
         let (rebuilt, others): (Vec<&Attribute>, Vec<&Attribute>) =
             pending.iter().partition(|attribute| vm::rebuilds(self.state, attribute));
 

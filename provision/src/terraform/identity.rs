@@ -31,16 +31,18 @@ pub(super) fn is_renamed(kind: &Kind, attribute: &Attribute, [old, new]: [&Value
     is_origin(kind, attribute) && old != new && !is_spelling
 }
 
-/// Returns the state as a key that survives a rename of the VM in it.
+/// Returns the state as a key that survives a rename of the VM in it, and a withheld project or name.
 pub(super) fn key(kind: &Kind, state: &Values, private: &Private) -> Values {
     let mut key = state.clone();
+    key.extend(private.withheld.clone().into_iter().filter(|(name, _)| kind.key.contains(name)));
+
     if let Some((path, id)) = origin_path(kind).zip(private.origin.as_deref()) {
         set_at(&mut key, path, id.into());
     }
     key
 }
 
-fn project<'a>(cluster: &'a Cluster<'_>, object: &'a Values) -> &'a str {
+pub(super) fn project<'a>(cluster: &'a Cluster<'_>, object: &'a Values) -> &'a str {
     Some(text(object, "project")).filter(|name| !name.is_empty()).unwrap_or(cluster.project())
 }
 

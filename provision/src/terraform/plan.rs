@@ -14,6 +14,7 @@ use super::{
     surprises,
     value::{at, has_unknown, unknown},
     vm,
+    withhold::Reason,
 };
 use crate::{Attribute, Change, Cluster, Invalid, Kind, Source, Values, get, text};
 
@@ -66,6 +67,8 @@ impl Planner<'_> {
             Some(key) => self.read(key).await?,
             None => None,
         };
+        self.run.ensure_not_moved(self.kind, None, Some(&wanted))?;
+
         let mut warnings = match &replaced {
             Some(current) => {
                 self.check_replacement(current, &state, &wanted).await?.into_warnings()?
@@ -77,11 +80,16 @@ impl Planner<'_> {
 
         let fate =
             replaced.map_or(Fate::Created, |old| Fate::Replaced(text(&old, "id").to_owned()));
-        self.run.record(self.kind, &state, fate);
+        // No VM is replaced in the hope of an image that lacks its file.
+        if self.missing_files(&wanted).is_empty() {
+            self.run.record(self.kind, &state, fate);
+        }
         Ok(Plan { state: Some(state), replaces: Vec::new(), warnings })
     }
 
     async fn deletion(&self, prior: &Values) -> Result<Plan> {
+        self.run.ensure_not_moved(self.kind, Some(prior), None)?;
+
         let warnings = match self.read(prior).await? {
             Some(current) => self.check_deletion(&current).await?,
             None => Vec::new(),
@@ -116,10 +124,18 @@ impl Planner<'_> {
         let difference =
             Difference { kind, prior, config, state: &state, wanted: &wanted, private };
 
+        run.ensure_not_moved(kind, None, Some(&wanted))?;
+        if get(prior, "name") != get(&state, "name") {
+            run.record_new_name(text(&state, "name"));
+        }
+
         let changed = difference.attributes(cluster, run).await;
         let mut planned = planned_state(difference, &changed);
         let mut warnings = drift_warnings(difference, &changed);
         warnings.extend(difference.kept_secrets());
+        let earlier =
+            private.withheld.keys().filter(|name| changed.iter().all(|row| row.name != **name));
+        warnings.extend(earlier.map(|name| Reason::Earlier.warning(kind, prior, name)));
         warnings.extend(surprises::empty_objects(changed.iter().copied(), config));
 
         let has_work =
@@ -129,8 +145,13 @@ impl Planner<'_> {
             return Ok(Plan { state: Some(planned), replaces: Vec::new(), warnings });
         };
 
-        let pending = difference.pending(cluster, &current, &changed).await;
-        let mut causes = causes_of_replacement(difference, &current, &pending);
+        let mut pending = difference.pending(cluster, &current, &changed).await;
+        for (attribute, reason) in difference.withhold(cluster, run, &current, &mut pending).await {
+            warnings.push(reason.warning(kind, prior, &attribute.name));
+        }
+
+        let causes = pending.iter().filter(|attribute| difference.replaces(&current, attribute));
+        let mut causes: Vec<_> = causes.map(|attribute| attribute.name.as_str()).collect();
         if has_expired(prior) {
             planned.insert(EXPIRES_AT.to_owned(), unknown());
             causes.push(EXPIRES_AT);
@@ -143,9 +164,14 @@ impl Planner<'_> {
             warnings.extend(self.check_update(difference, &current, &pending).await?);
             run.record(kind, &state, Fate::Changed(text(prior, "id").to_owned()));
         } else {
+            run.ensure_not_moved(kind, Some(prior), Some(&wanted))?;
             warnings = vec![replacement_warning(kind, prior, &causes)];
             warnings.extend(surprises::not_inherited(kind, &current, config));
-            warnings.extend(self.check_replacement(&current, &state, &wanted).await?.warnings);
+
+            // The old snapshot is not deleted.
+            if kind.name != "snapshot" {
+                warnings.extend(self.check_replacement(&current, &state, &wanted).await?.warnings);
+            }
         }
 
         // A plan cannot show the change of a write-only value.
@@ -205,29 +231,15 @@ fn drift_warnings(difference: Difference, changed: &[&Attribute]) -> Vec<Warning
         !is_open && !is_edited && !is_rebuilt && !vm::is_ignored(state, attribute)
     };
 
-    let warnings = kind.inputs().filter(is_managed).filter_map(|Attribute { name, .. }| {
+    let warnings = kind.inputs().filter(is_managed).filter_map(|Attribute { name, input, .. }| {
         let summary = format!("`{name}` of {} was changed by others, and stays", kind.describe(prior));
-        let remedy = "Put that into the file. To get the file's value in a new, empty object, use `-replace`.";
+        let remedy = match input.change {
+            Change::Never | Change::Grows => "Put that into the file. To get the file's value in a new, empty object, use `-replace`.",
+            Change::Undeclared | Change::Live | Change::NextStart => "Put that into the file, or change it back by hand.",
+        };
         Some((summary, format!("It is {}. {remedy}", private.drift.get(name)?)))
     });
     warnings.collect()
-}
-
-/// Returns the names of the pending attributes that only a new object can have.
-fn causes_of_replacement(
-    difference: Difference,
-    current: &Values,
-    pending: &[&'static Attribute],
-) -> Vec<&'static str> {
-    let is_cause = |attribute: &&&Attribute| match attribute.input.change {
-        Change::Never => !vm::rebuilds(difference.state, attribute),
-        Change::Grows => {
-            *get(current, &attribute.name) == true
-                && get(difference.wanted, &attribute.name).is_null()
-        }
-        Change::Undeclared | Change::Live | Change::NextStart => false,
-    };
-    pending.iter().filter(is_cause).map(|attribute| attribute.name.as_str()).collect()
 }
 
 fn ensure_growth(
@@ -275,7 +287,9 @@ fn replacement_warning(kind: &Kind, prior: &Values, causes: &[&str]) -> Warning 
     let loss = match kind.name.as_str() {
         "vm" => ", and loses its disks",
         "vm-group" => ", and its VMs lose their disks",
-        "volume" | "snapshot" => ", and loses its data",
+        "volume" => ", and loses its data",
+        "snapshot" => ", and stays with its VM until `novacron snapshot delete`",
+        "image" if !get(prior, "from_vm").is_null() => " by a copy of the VM's present disk",
         _ => "",
     };
     (format!("{subject} is replaced{loss}"), format!("Changed: {}.", causes.join(", ")))

@@ -49,11 +49,17 @@ pub(super) struct Private {
     /// The changes by others that the state leaves out, each as its value in words.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) drift: BTreeMap<String, String>,
+    /// The attributes whose new values only the state has, each with the value that the object has kept; null for a secret.
+    #[serde(skip_serializing_if = "Values::is_empty")]
+    pub(super) withheld: Values,
     /// Whether no apply has followed the import, so that unreadable attributes are not known.
     pub(super) is_imported: bool,
     /// Only in a plan: the key of the present object, for the second half of a replacement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaced: Option<Values>,
+    /// Only in a plan: whether a new value causes the replacement, and not `-replace`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_superseded: bool,
 }
 
 impl Private {
@@ -115,8 +121,14 @@ impl Private {
                     continue;
                 }
 
-                let has_drifted =
-                    self.returned.contains_key(&name) && self.secrets.contains_key(&name);
+                let is_as_configured = self.secrets.get(&name) == Some(&self.digest(value));
+                if is_as_configured {
+                    self.withheld.remove(&name);
+                }
+
+                let has_drifted = !is_as_configured
+                    && self.returned.contains_key(&name)
+                    && self.secrets.contains_key(&name);
                 if has_drifted
                     && (attribute.input.change == Change::Never || vm::rolls_out(attribute))
                 {

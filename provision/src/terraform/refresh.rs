@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::{
     Warning, identity,
     private::Private,
+    safeguard,
     schema::{SECRETS_VERSION, is_defaulted, shown, type_name},
     value::{at, set_at},
     vm,
@@ -83,6 +84,7 @@ pub(super) async fn refresh(
 
             private.record_returned(name, value);
             if is_same {
+                private.withheld.remove(name);
                 continue;
             }
         }
@@ -107,7 +109,7 @@ fn is_destructive_to_undo(kind: &Kind, attribute: &Attribute, [old, new]: [&Valu
         Change::Never => true,
         Change::Grows => Attribute::shrinks(new, old),
         Change::Undeclared | Change::Live | Change::NextStart => {
-            vm::rolls_out(attribute) || vm::lives_longer(kind, attribute, [old, new])
+            vm::rolls_out(attribute) || safeguard::keeps_more(kind, attribute, old, new)
         }
     }
 }

@@ -124,6 +124,12 @@ pub(super) fn is_defaulted(attribute: &Attribute) -> bool {
         && (input.chosen || !input.default_with.is_empty() || !shown(attribute, &default).is_null())
 }
 
+/// Whether an input only decides if the creation succeeds, and says nothing about the object.
+pub(super) fn is_check_of_creation(attribute: &Attribute) -> bool {
+    attribute.source == Source::Request
+        && ["must_freeze", "existing"].contains(&attribute.name.as_str())
+}
+
 /// Returns the field of an input, and for a secret also its write-only form.
 fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
     fn write_only(attribute: &Attribute) -> Field {
@@ -138,6 +144,7 @@ fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
     let mut field = Field::of(attribute, usage, &|it| input(it, true));
     let timing = match attribute.input.change {
         Change::NextStart if !is_nested => " A change needs a restart.",
+        Change::Never if is_check_of_creation(attribute) => " It applies only to the creation.",
         Change::Never if !is_nested => " A change replaces the object.",
         Change::Grows if !is_nested && matches!(attribute.shape, Shape::Bool) => {
             " It is turned on in place; `false` then replaces the object."

@@ -126,12 +126,15 @@ async fn respond(
     method: String,
     request: Bytes,
 ) -> Result<Response<Bytes>, Status> {
-    if method == "Shutdown" {
-        server.shutdown.notify_one();
-        return Ok(Response::new(Bytes::new()));
-    }
     // The provider's futures are not `Send`. Terraform's `-parallelism` limits the threads.
-    let work = move || Handle::current().block_on(server.provider.respond(&method, &request));
+    let work = move || {
+        let response = Handle::current().block_on(server.provider.respond(&method, &request));
+        if method == "Shutdown" {
+            server.shutdown.notify_one();
+        }
+        response
+    };
+
     let response = tokio::task::spawn_blocking(work)
         .await
         .map_err(|error| Status::internal(error.to_string()))?;

@@ -3,6 +3,7 @@
 use std::{
     path::PathBuf,
     sync::{Arc, OnceLock},
+    time::Duration,
 };
 
 use anyhow::{Context, Result, ensure};
@@ -24,6 +25,9 @@ use super::{
     value::has_unknown,
 };
 use crate::{Cluster, Connection, Kind, Values, get, text};
+
+/// The longest time for the work at the end of a run.
+const FINISH_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The settings of the provider's block. Without them, it finds the cluster as the command line does.
 #[derive(Debug)]
@@ -159,8 +163,22 @@ impl Provider {
                 self.stopped.send_replace(true);
                 Vec::new()
             }
+            "Shutdown" => {
+                self.finish().await?;
+                Vec::new()
+            }
             _ => return Ok(None),
         }))
+    }
+
+    /// Deletes the destroyed snapshots whose VMs have stayed. An interrupted run leaves them.
+    async fn finish(&self) -> Result<()> {
+        let Some(selected) = self.selected.get().filter(|_| !*self.stopped.borrow()) else {
+            return Ok(());
+        };
+
+        let cluster = Cluster::new(&*selected.connection, Some(FINISH_TIMEOUT));
+        tokio::time::timeout(FINISH_TIMEOUT, self.run.snapshots.delete(&cluster, None)).await?
     }
 
     fn selected(&self) -> Result<&Selected> {
@@ -227,6 +245,10 @@ impl Provider {
 
         let mut warnings = Vec::new();
         let state = refresh::refresh(&cluster, kind, &old, &mut private, &mut warnings).await?;
+        if let Some(new) = &state {
+            self.run.record_refresh(kind, &old, new);
+        }
+
         Ok(plugin::StateResponse {
             state: Schema::of_resource(kind).encode(state),
             private: private.encode(),
@@ -236,9 +258,10 @@ impl Provider {
 
     async fn look_up(&self, request: plugin::ConfigRequest) -> Result<plugin::StateResponse> {
         let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
-        let object =
-            refresh::look_up(&cluster, kind, decode(request.config.as_ref())?.unwrap_or_default())
-                .await?;
+        let key = decode(request.config.as_ref())?.unwrap_or_default();
+        let object = refresh::look_up(&cluster, kind, key.clone()).await?;
+        self.run.record_look_up(kind, &key, &object);
+
         Ok(plugin::StateResponse {
             state: Schema::of_data_source(kind).encode(Some(object)),
             ..Default::default()
@@ -272,6 +295,9 @@ impl Provider {
             planner.plan(prior.as_ref(), config.as_ref()).await?;
 
         // If Terraform replaces the object, it plans the successor with this private state.
+        if prior.is_some() {
+            private.is_superseded = !replaces.is_empty();
+        }
         private.replaced = prior.map(|mut key| {
             key.retain(|name, _| name == "id" || kind.key.contains(name));
             key

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Warning, value::is_absent};
+use super::{Warning, config::inherits_encryption, value::is_absent};
 use crate::{Attribute, Change, Kind, Shape, Values, get, text};
 
 /// Warns of a default that differs from that of the command line, or that the command line would refuse.
@@ -47,9 +47,14 @@ pub(super) fn empty_objects<'a>(
 /// Warns of the encryption and the sizes that an object has got by other means, and that its successor lacks.
 pub(super) fn not_inherited(kind: &Kind, current: &Values, config: &Values) -> Vec<Warning> {
     let current = kind.complete(current);
+    let is_kept =
+        |name: &String| get(config, name).is_null() || get(config, name) == get(&current, name);
+    let stays_encrypted = inherits_encryption(config) && kind.key.iter().all(is_kept);
+
     let is_lost = |attribute: &&Attribute| {
         let Attribute { name, input, .. } = attribute;
         input.chosen
+            && !(name == "encrypt" && stays_encrypted)
             && input.change == Change::Grows
             && get(config, name).is_null()
             && !is_absent(get(&current, name))

@@ -19,7 +19,9 @@ use crate::{
 /// The label that keeps the cluster from applying advice automatically, which the next run would reverse.
 const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");
 /// The attributes that a rebuild changes.
-const REBUILT: [&str; 3] = ["image", "user_data", "user_data_bytes"];
+pub(super) const REBUILT: [&str; 3] = ["image", "user_data", "user_data_bytes"];
+/// The two forms of user data.
+pub(super) const USER_DATA: [&str; 2] = ["user_data", "user_data_bytes"];
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn is_vm(kind: &Kind) -> bool {
@@ -166,13 +168,6 @@ pub(super) fn label_warning(kind: &Kind, current: &Values) -> Option<Warning> {
 /// Whether each change of the attribute replaces the VMs of a group.
 pub(super) fn rolls_out(attribute: &Attribute) -> bool {
     attribute.name == "template"
-}
-
-/// Whether a VM's end has moved from `old` to a later time, or to none.
-pub(super) fn lives_longer(kind: &Kind, attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
-    let end = |value: &Value| value.as_str().and_then(|time| time.parse::<jiff::Timestamp>().ok());
-    let is_later = end(old).is_some_and(|old| end(new).is_none_or(|new| new > old));
-    is_vm(kind) && attribute.name == "until" && is_later
 }
 
 pub(super) fn is_ignored(state: &Values, attribute: &Attribute) -> bool {

@@ -51,6 +51,12 @@ async fn terraform_destroys_data_only_on_request() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: runs Terraform, Ansible or Python"]
+async fn terraform_withholds_what_no_edit_asks_for() {
+    run_pytest("tests/test_side_effects.py", None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn terraform_state_of_a_release_has_an_empty_plan() {
     run_pytest("tests/test_released.py", None).await;
 }

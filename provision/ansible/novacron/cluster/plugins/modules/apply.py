@@ -27,7 +27,7 @@ options:
     choices: [present, absent]
     default: present
   power:
-    description: The power state of the VMs among them. Without it, that stays as it is.
+    description: The power state of the VMs among them. Without it, that stays as it is. The VMs of a group always run.
     type: str
     choices: [running, stopped]
   project:
@@ -152,6 +152,11 @@ class Task:
     def apply(self) -> list[Row]:
         self.refuse_empty_lists()
         rows = self.plan()
+
+        if self.module.params["power"] == "stopped":
+            for group in self.of_kind("vmgroup"):
+                problem = "`power: stopped` does not apply, since a group replaces a stopped VM; lower its `min`"
+                self.warn(f"vm-group {field(group, 'name')}: {problem}")
 
         if rows and not self.module.check_mode:
             stopped = ["--stopped"] if self.module.params["power"] == "stopped" else []

@@ -1,0 +1,244 @@
+"""Only the user's own edit destroys data. Unknown values, other objects and a resource's new address do not."""
+
+import json
+from base64 import b64decode, b64encode
+from pathlib import Path
+
+from conftest import get, novacron, run
+from examples import SMALL, ref
+from test_data import IMAGE, VM, fails, ids, words
+
+
+def snapshots(vm):
+    return {row["name"]: row["createdAt"] for row in get(f"snapshot list {vm}")}
+
+
+def edit_private(edit):
+    state = json.loads(Path("terraform.tfstate").read_text())
+    for resource in state["resources"]:
+        (instance,) = resource["instances"]
+        private = edit(json.loads(b64decode(instance["private"])))
+        instance["private"] = b64encode(json.dumps(private).encode()).decode()
+    Path("terraform.tfstate").write_text(json.dumps(state))
+
+
+def apply_in_place(tofu, resources, **blocks):
+    """Applies resources, and checks that no VM or volume is replaced. Returns the plan's text."""
+    before = ids()
+    text = tofu.apply(resources, **blocks)
+    assert ids() == before, text
+    return words(text)
+
+
+def test_values_of_other_objects_replace_no_vm(tofu):
+    address = "novacron_vm.db.nic_addresses[0].ipv4"
+    foreign = "data.novacron_vm.foreign"
+    foreign_address = f"{foreign}.nic_addresses[0].ipv4"
+    users = {
+        "address": {"user_data": f"#!/db=${{{address}}}:5432"},
+        "name": {"user_data": f"#!/{ref('vm.db')} {ref('vm.db', 'dns_name')}"},
+        "rebuilt": {"user_data": f"#!/${{{address}}}", "on_image_change": "rebuild"},
+        "digest": {"user_data_wo": f"#!/ ${{sha1({foreign_address})}} ${{base64sha256({foreign_address})}}"},
+        "short": {"user_data": f"#!/app-${{substr(md5({foreign_address}), 0, 8)}}"},
+        "gzip": {"user_data_bytes": f'${{base64gzip("#!/ ${{{foreign_address}}}")}}'},
+        "label": {"user_data": f"#!/${{{foreign}.labels.tier}}"},
+        "image": {"image": f"${{{foreign}.image}}"},
+    }
+
+    def config(**db):
+        vms = {f"vm.{name}": VM | {"name": name} | fields for name, fields in users.items()}
+        return IMAGE | vms | {"vm.db": VM | {"nics": [{"network": "lan"}]} | db}
+
+    for line in "network create lan", "network create dmz", "image create first", "image create next":
+        novacron(line)
+    novacron("vm create foreign --image first --memory 64 --root-disk 16M --nic lan --label tier=gold")
+    data = {"vm.foreign": {"name": "foreign"}}
+    tofu.apply(config(), data=data)
+
+    novacron("vm update db --nic dmz")
+    novacron("vm update foreign --nic dmz --label tier=tin")
+    novacron("vm rebuild foreign --image next")
+    apply_in_place(tofu, config(), data=data)
+    assert "VM label keeps its data and its present `user_data`" in words(tofu.text)
+    apply_in_place(tofu, config(name="main"), data=data)
+
+    before = ids()["vm"] - {get("vm get main")["id"]}
+    tofu.apply(config(user_data="#!/two", nics=[{"network": "dmz"}]), data=data)
+    assert before < ids()["vm"]
+    assert snapshots("rebuilt") == {}
+
+    tofu("apply", "-auto-approve", "-replace=novacron_vm.label")
+    assert get("vm get label")["spec"]["userData"] == "#!/tin"
+    users["address"]["user_data"] += " edited"
+    assert tofu.plan(config(user_data="#!/two", nics=[{"network": "dmz"}]), data=data) == {
+        "vm.address": "delete-create"
+    }
+    assert "VM label keeps" not in tofu.text
+
+
+def test_typed_commit_or_address_replaces_the_vm(tofu):
+    def config(commit, address):
+        return IMAGE | {"vm.db": VM | {"user_data": f"#!/deploy {commit} {address}"}}
+
+    tofu.apply(config("805f2c5b", "10.0.0.1"))
+    for edited in config("d3f31e9d", "10.0.0.1"), config("805f2c5b", "10.0.0.2"):
+        assert tofu.plan(edited) == {"vm.db": "delete-create"}
+
+
+def test_unknown_values_destroy_nothing(tofu):
+    def set_late(**values):
+        values = {"project": "default", "image": "os", "data": "#!/one", "name": "one", "encrypt": True} | values
+        Path("late.tf.json").write_text(json.dumps({"resource": {"terraform_data": {"late": {"input": values}}}}))
+
+    def late(name):
+        return f"${{terraform_data.late.output.{name}}}"
+
+    for line in "secret init", "image create os", "image create next", "project create shop":
+        novacron(line)
+    resources = {
+        "vm.db": VM | {"image": late("image"), "user_data_wo": late("data")},
+        "volume.data": {"name": "data", "size_mib": 16, "project": late("project"), "encrypt": late("encrypt")},
+        "snapshot.one": {"name": late("name"), "vm": ref("vm.db")},
+    }
+    set_late()
+    tofu.apply(resources)
+    taken = snapshots("db")
+
+    for values, is_withheld in [
+        ({"other": 1}, False),
+        ({"project": "shop", "image": "next", "data": "#!/two", "encrypt": False}, True),
+        ({}, False),
+    ]:
+        set_late(**values)
+        apply_in_place(tofu, resources)
+        assert ("keeps its data" in tofu.text) == is_withheld, tofu.text
+        assert snapshots("db") == taken
+
+
+def test_same_content_and_options_of_the_creation_change_nothing(tofu, tmp_path):
+    def config(flag, **data):
+        store = {"name": "one", "url": str(tmp_path / "store"), "secret_wo": {"password": "p"}, "existing": flag}
+        snapshot = {"name": "one", "vm": ref("vm.db"), "must_freeze": flag}
+        return IMAGE | {"vm.db": VM | data, "snapshot.one": snapshot, "store.one": store}
+
+    novacron("secret init")
+    (tmp_path / "store").mkdir()
+    tofu.apply(config(None, user_data="#!/one"))
+    for data in {"user_data_bytes": b64encode(b"#!/one").decode()}, {"user_data_wo": "#!/one"}:
+        tofu.apply(config(True, **data), {"vm.db": "update"})
+        assert "Warning" not in tofu.text
+
+
+def test_snapshots_and_clones_outlive_edits(tofu):
+    def config(name, image="os"):
+        clone = VM | {"name": "clone", "from": {"vm": ref("vm.db"), "snapshot": ref("snapshot.a")}}
+        return {
+            "image.os": {"name": image},
+            "vm.db": VM | {"on_image_change": "ignore"},
+            "snapshot.a": {"name": name, "vm": ref("vm.db")},
+            "vm.clone": clone,
+        }
+
+    tofu.apply(config("one") | {"snapshot.b": {"name": "spare", "vm": ref("vm.db")}})
+    taken = snapshots("db")
+    tofu("apply", "-auto-approve", "-replace=novacron_snapshot.b")
+    assert snapshots("db")["spare"] != taken["spare"]
+    assert "snapshot db/spare is deleted for good" in apply_in_place(tofu, config("one"))
+    assert set(snapshots("db")) == {"one"}
+
+    apply_in_place(tofu, config("two", "next"))
+    tofu.destroy()
+    novacron("vm undelete db")
+    assert set(snapshots("db")) == {"one", "two"}
+
+
+def test_new_address_or_project_name_fails_the_plan(tofu):
+    def counted(*names):
+        return {"vm.db": vm | {"count": len(names), "name": f"${{{json.dumps(names)}[count.index]}}"}}
+
+    vm = VM | {"project": ref("project.shop")}
+    volume = {"name": "data", "size_mib": 16}
+    base = IMAGE | {"project.shop": {"name": "shop"}} | counted("a", "b")
+    tofu.apply(base | {"volume.data": volume})
+
+    each = {"vm.db": vm | {"for_each": {"a": 1, "b": 1}, "name": "${each.key}"}}
+    for edit, message in [
+        ({"volume.other": volume}, "volume data would be destroyed"),
+        (each, "VM a would be destroyed"),
+        (counted("b"), "VM b would be destroyed"),
+        ({"project.shop": {"name": "store"}}, "project shop cannot be renamed"),
+    ]:
+        tofu.write(base | edit)
+        assert message in fails(tofu, "plan")
+
+    moved = [{"from": "novacron_volume.data", "to": "novacron_volume.other"}]
+    tofu.apply(base | {"volume.other": volume}, {}, moved=moved)
+
+
+def test_image_is_kept_unless_its_successor_can_exist(tofu):
+    def config(name, disk):
+        return {"image.os": {"name": name, "disk": disk}, "vm.db": VM}
+
+    for size in "1M", "2M":
+        run("qemu-img", "create", "-f", "qcow2", f"{size}.qcow2", size)
+    tofu.apply(config("os", "1M.qcow2"))
+
+    tofu.write(config("next", "none.qcow2"))
+    assert "the file of its successor is missing" in fails(tofu, "plan")
+    other = {"image.next": {"name": "next", "disk": "none.qcow2"}, "vm.db": VM | {"image": ref("image.next")}}
+    tofu.write(config("os", "1M.qcow2") | other)
+    assert "VM db would be deleted" in fails(tofu, "plan")
+
+    tofu.apply(config("os", "2M.qcow2"), {"image.os": "update"})
+    assert "give the image a new name" in words(tofu.text)
+    tofu.apply(config("os", "1M.qcow2"), {"image.os": "update"})
+    assert "Warning" not in tofu.text
+
+    tofu.write(config("os", "1M.qcow2") | {"vm.db": VM | {"lifecycle": {"create_before_destroy": True}}})
+    before = ids()
+    assert "give the new one another name" in fails(tofu, "apply", "-auto-approve", "-replace=novacron_vm.db")
+    assert ids() == before
+
+
+def test_unchanged_file_leaves_the_safeguards_of_others(tofu):
+    policy = {"name": "hourly", "labels": {"app": "none"}, "keep": {"last": 2}}
+    tofu.apply(IMAGE | {"vm.db": VM, "backup_policy.hourly": policy})
+    novacron("vm update db --deletion-protection true")
+    stronger = {"kind": "backup-policy", "name": "hourly", "spec": {"keep": {"last": 5}, "paused": True}}
+    novacron("apply -f -", input=json.dumps([stronger]))
+    assert tofu.plan() == {}, tofu.text
+
+    edited = IMAGE | {"vm.db": VM | {"description": "a"}, "backup_policy.hourly": policy | {"every_seconds": 7200}}
+    assert "`deletion_protection` of VM db was changed by others" in words(tofu.apply(edited))
+    assert get("vm get db")["spec"]["deletionProtection"]
+    assert [(row["keep"], row["paused"]) for row in get("backup-policy list")] == [({"last": 5}, True)]
+
+
+def test_import_with_other_values_replaces_nothing(tofu):
+    novacron("image create old")
+    novacron("vm create db --image old --memory 64")
+    resources = IMAGE | {"vm.db": SMALL | {"name": "db", "user_data": "#!/one", "hardware_version": 2}}
+
+    text = apply_in_place(tofu, resources, **{"import": [{"to": "novacron_vm.db", "id": "db"}]})
+    assert "VM db lacks the label managed-by=terraform" in text
+    assert get("vm get db")["spec"]["labels"] == {"managed-by": "terraform"}
+
+
+def test_text_that_another_release_made_of_ssh_keys_replaces_nothing(tofu):
+    tofu.apply(IMAGE | {"vm.db": VM | {"ssh_keys": ["ssh-ed25519 AAAA one"]}})
+    edit_private(lambda private: private | {"secrets": {"user_data": "the digest of another text"}})
+    assert tofu.plan() == {}, tofu.text
+
+
+def test_rebuild_that_the_first_release_has_refreshed_replaces_nothing(tofu):
+    def config(image, data):
+        return {f"vm.{name}": VM | {"name": name, "image": image, "user_data_wo": data} for name in ("db", "edited")}
+
+    novacron("image create os")
+    novacron("image create next")
+    tofu.apply(config("next", "#!/by-hand"))
+    novacron("vm rebuild db")
+
+    # 0.1.0 took the cluster's values into the state, and had only these private fields.
+    edit_private(lambda private: {name: private[name] for name in ("salt", "returned", "secrets", "is_imported")})
+    tofu.apply(config("os", "#!/one"), {"vm.db": "update", "vm.edited": "delete-create"})
