@@ -1212,6 +1212,7 @@ async function dryRun(request2) {
   return response.outcome ?? response;
 }
 var ROUTINE_WARNINGS = ["disks", "restart_needed"];
+var isRoutine = ({ kind, what }) => ROUTINE_WARNINGS.includes(what) || kind === "snapshot" && what === "purge";
 function effectsOf(outcomes, accepted) {
   const unseen = (all) => [...new Set(all.map(({ message = "" }) => message))].filter((message) => !accepted.has(message));
   return {
@@ -1222,7 +1223,7 @@ function effectsOf(outcomes, accepted) {
 }
 async function review(outcomes, accepted) {
   const { losses, moreLosses, warnings } = effectsOf(outcomes, accepted);
-  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter(({ what, message = "" }) => !ROUTINE_WARNINGS.includes(what) && !accepted.has(message));
+  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter((warning) => !isRoutine(warning) && !accepted.has(warning.message ?? ""));
   if (!losses.length && !serious.length) return;
   const isAccepted = await new Promise((resolve) => {
     const answer = (isAccepted2) => {

@@ -140,6 +140,9 @@ export async function dryRun(request: Request): Promise<Outcome> {
 /** Warnings that only repeat what a dialog says, and are no reason to ask. */
 const ROUTINE_WARNINGS = ["disks", "restart_needed"];
 
+/** Whether a warning is no reason to ask. A snapshot's dialog says that it is deleted for good. */
+const isRoutine = ({ kind, what }: { kind?: string; what: string }) => ROUTINE_WARNINGS.includes(what) || (kind === "snapshot" && what === "purge");
+
 /** Returns the messages of these outcomes that are not in `accepted`. */
 function effectsOf(outcomes: Outcome[], accepted: Set<string>): Omit<Question, "answer"> {
   const unseen = (all: { message?: string }[]) => [...new Set(all.map(({ message = "" }) => message))].filter((message) => !accepted.has(message));
@@ -153,7 +156,7 @@ function effectsOf(outcomes: Outcome[], accepted: Set<string>): Omit<Question, "
 /** Asks the user about the losses and warnings that are not yet in `accepted`, and adds them to it. Throws `Declined`. */
 export async function review(outcomes: Outcome[], accepted: Set<string>): Promise<void> {
   const { losses, moreLosses, warnings } = effectsOf(outcomes, accepted);
-  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter(({ what, message = "" }) => !ROUTINE_WARNINGS.includes(what) && !accepted.has(message));
+  const serious = outcomes.flatMap((outcome) => outcome.warnings ?? []).filter((warning) => !isRoutine(warning) && !accepted.has(warning.message ?? ""));
   if (!losses.length && !serious.length) return;
 
   const isAccepted = await new Promise<boolean>((resolve) => {
