@@ -1,5 +1,5 @@
 //! Hosts that share a LUN. Each is an emulated machine (`lab/machine`) with LVM, libvirt and a driver, and has two paths
-//! to a real iSCSI target.
+//! to a real iSCSI target: either as fixed SCSI disks, or through open-iscsi and multipathd (`lab/multipath`).
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -23,15 +23,32 @@ use crate::{
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/machine");
 const KERNEL: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/emulated/stamp");
+const MULTIPATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/multipath");
+const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/emulated/multipath.tar");
+const PORTALS: [u16; 2] = [3_260, 3_261];
 const TARGET: &str = "iqn.2026-01.test:san";
 const SHELL_PORT: u16 = 7_001;
 /// The ports of the driver, of libvirt and of migrations.
 const PORTS: &str = "7002 16509 49152 49153 49154 49155";
 
-/// Gives a machine its multipath device, and starts libvirt.
-const SETUP: &str = r#"
+/// Gives a machine its multipath device without multipathd.
+const FIXED_PATHS: &str = r#"
 dmsetup create san --uuid mpath-san \
     --table "0 $(blockdev --getsz /dev/sda) multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1"
+"#;
+
+/// Makes the second LUN a pool. tgt keeps a pointer to the registration that has reserved a LUN, even after a preemption
+/// has freed it. So the first host reserves both, and tests disturb only the other hosts.
+const SECOND_POOL: &str = "
+vgcreate other /dev/mapper/other; novacron node make-pool lvm:other
+for path in /dev/sd?; do
+    sg_persist --out --register --param-sark=10000 $path
+    sg_persist --out --reserve --prout-type=7 --param-rk=10000 $path
+done
+";
+
+/// Starts libvirt.
+const SETUP: &str = r#"
 echo libvirt-qemu:x:64055:64055::/var/lib/libvirt:/usr/sbin/nologin >>/etc/passwd
 printf 'libvirt-qemu:x:64055:\n' >>/etc/group
 chmod 666 /dev/kvm
@@ -80,7 +97,14 @@ impl Drop for Running {
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Paths {
+    Fixed,
+    Multipathd,
+}
+
 struct San {
+    paths: Paths,
     _target: Running,
     ceph: Option<Ceph>,
     network: Network,
@@ -88,30 +112,35 @@ struct San {
 }
 
 impl San {
-    fn start(hosts: usize, programs: &Path, has_ceph: bool) -> Result<San> {
-        let (root, network) = (Root::create(programs)?, Network::create(hosts, 1)?);
-        let (lun, control) = (root.path().join("lun"), root.path().join("tgt"));
-        std::fs::File::create(&lun)?.set_len(8 << 30)?;
-        let (netns, control) = (network.bridge(), format!("TGT_IPC_SOCKET={}", control.display()));
-        let mut daemon = netns.command("env");
-        daemon.args([
-            &control,
-            "tgtd",
-            "--foreground",
-            "--iscsi",
-            &format!("portal={BRIDGE}:3260"),
-        ]);
+    fn start(hosts: usize, programs: &Path, has_ceph: bool, paths: Paths) -> Result<San> {
+        let root = Root::create(programs)?;
+        let network = Network::create(hosts, 1)?;
+
+        let portals = PORTALS.map(|port| format!("portal={BRIDGE}:{port}")).join(",");
+        let mut daemon = network.bridge().command("tgtd");
+        daemon.env("TGT_IPC_SOCKET", root.path().join("tgt"));
+        daemon.args(["--foreground", "--iscsi", &portals]);
         let target = Running::start(&mut daemon, &root.path().join("tgtd.log"))?;
-        let setup = format!(
+
+        let ceph = has_ceph.then(|| Ceph::start(root.path(), &network, programs)).transpose()?;
+        let san = San { paths, _target: target, ceph, network, root };
+        san.configure(&format!(
             "until tgtadm --op show --mode system; do sleep 0.1; done
              tgtadm --lld iscsi --op new --mode target --tid 1 --targetname {TARGET}
-             tgtadm --lld iscsi --op new --mode logicalunit --tid 1 --lun 1 --backing-store {}
-             tgtadm --lld iscsi --op bind --mode target --tid 1 --initiator-address ALL",
-            lun.display()
-        );
-        netns.run(&["env", &control, "timeout", "60", "sh", "-e"], &setup)?;
-        let ceph = has_ceph.then(|| Ceph::start(root.path(), &network, programs)).transpose()?;
-        Ok(San { _target: target, ceph, network, root })
+             for lun in 1 2; do
+                 truncate -s 8G lun$lun
+                 tgtadm --lld iscsi --op new --mode logicalunit --tid 1 --lun $lun --backing-store $PWD/lun$lun
+             done
+             tgtadm --lld iscsi --op bind --mode target --tid 1 --initiator-address ALL"
+        ))?;
+        Ok(san)
+    }
+
+    /// Runs a script with `tgtadm`, in the directory of the LUNs.
+    fn configure(&self, script: &str) -> Result<()> {
+        let root = self.root.path().display();
+        let script = format!("cd {root}; export TGT_IPC_SOCKET={root}/tgt\n{script}");
+        self.network.bridge().run(&["timeout", "60", "sh", "-e"], &script).map(drop)
     }
 }
 
@@ -132,7 +161,19 @@ impl SanHost {
     /// # Errors
     /// If one is not ready in time.
     pub fn start(count: usize, programs: &Path, has_ceph: bool) -> Result<Vec<SanHost>> {
-        let san = Arc::new(San::start(count, programs, has_ceph)?);
+        SanHost::start_on(San::start(count, programs, has_ceph, Paths::Fixed)?, count, programs)
+    }
+
+    /// Starts hosts with open-iscsi and multipathd, which queues requests without a limit. A second LUN is the pool `other`.
+    ///
+    /// # Errors
+    /// If one is not ready in time.
+    pub fn start_with_multipathd(count: usize, programs: &Path) -> Result<Vec<SanHost>> {
+        SanHost::start_on(San::start(count, programs, false, Paths::Multipathd)?, count, programs)
+    }
+
+    fn start_on(san: San, count: usize, programs: &Path) -> Result<Vec<SanHost>> {
+        let san = Arc::new(san);
         let hosts: Vec<SanHost> = (0..count)
             .map(|number| SanHost::boot(&san, number, programs))
             .collect::<Result<_>>()?;
@@ -145,8 +186,18 @@ impl SanHost {
                     .try_for_each(|thread| thread.join().ok().context("the setup has panicked")?)
             })
         };
-        on_all(|host| host.await_shell().and_then(|()| host.run(SETUP).map(drop)))?;
+
+        on_all(|host| {
+            host.await_shell()?;
+            host.connect_luns()?;
+            host.run(SETUP).map(drop)
+        })?;
+
         hosts[0].run("vgcreate san /dev/mapper/san; novacron node make-pool lvm:san")?;
+        if san.paths == Paths::Multipathd {
+            hosts[0].run(SECOND_POOL)?;
+        }
+
         on_all(|host| {
             let pool = host.directory().join("pool");
             std::fs::create_dir(&pool)?;
@@ -172,7 +223,8 @@ impl SanHost {
             "-device",
             "virtio-scsi-pci",
         ]);
-        for path in ["a", "b"] {
+        let disks: &[&str] = if san.paths == Paths::Fixed { &["a", "b"] } else { &[] };
+        for path in disks {
             let lun = format!("transport=tcp,portal={BRIDGE}:3260,target={TARGET},lun=1");
             let initiator = format!("initiator-name=iqn.2026-01.test:{name}.{path}");
             machine
@@ -193,6 +245,36 @@ impl SanHost {
             programs: programs.to_owned(),
             san: san.clone(),
         })
+    }
+
+    fn connect_luns(&self) -> Result<()> {
+        let portals = PORTALS.map(|port| format!("{BRIDGE}:{port}")).join(" ");
+        match self.san.paths {
+            Paths::Fixed => self.run(FIXED_PATHS),
+            Paths::Multipathd => self.run(&format!("{MULTIPATH} {ARCHIVE} {TARGET} {portals}")),
+        }
+        .map(drop)
+    }
+
+    /// Runs `iscsiadm` with `--login` or `--logout` for path 0 or 1 of a host with multipathd.
+    ///
+    /// # Errors
+    /// If it fails.
+    pub fn change_path(&self, path: usize, option: &str) -> Result<()> {
+        let port = PORTALS[path];
+        self.run(&format!("iscsiadm -m node -T {TARGET} -p {BRIDGE}:{port} {option}")).map(drop)
+    }
+
+    /// Enlarges the LUN of [`SanHost::POOL`] on the target. The hosts do not notice it.
+    ///
+    /// # Errors
+    /// If the target refuses.
+    pub fn enlarge_lun(&self, size_gib: u32) -> Result<()> {
+        // tgt reads a file's size only when it opens it.
+        self.san.configure(&format!(
+            "truncate -s {size_gib}G lun1
+             tgtadm --lld iscsi --op update --mode logicalunit --tid 1 --lun 1 --params online=0,path=$PWD/lun1"
+        ))
     }
 
     fn machine_logs(&self) -> String {
@@ -218,10 +300,12 @@ impl SanHost {
             .ceph()
             .map(|ceph| format!("--pool '{}={}'", Ceph::POOL, ceph.location()))
             .unwrap_or_default();
+        let other = if self.san.paths == Paths::Multipathd { "--pool other=lvm:other" } else { "" };
+
         self.run(&format!(
             "[ ! -f /run/driver.pid ] || kill -KILL $(cat /run/driver.pid)
              flock /var/lib/novacron/d/lock true || true; rm -f /run/driver.sock
-             {LIBVIRT_DRIVER} --socket /run/driver.sock --state /var/lib/novacron/d {options} {ceph} --pool {}=lvm:san \
+             {LIBVIRT_DRIVER} --socket /run/driver.sock --state /var/lib/novacron/d {options} {ceph} {other} --pool {}=lvm:san \
                  --pool shared=/var/lib/novacron/pool --migration-uri qemu+tcp://{address}/system </dev/null &>>{} &
              echo $! >/run/driver.pid
              until [ -S /run/driver.sock ]; do kill -0 $!; sleep 0.5; done",

@@ -1,6 +1,7 @@
 //! Checks a machine, before and after it becomes a node, and names a remedy for each problem. It changes nothing.
 
 mod backups;
+mod ceph;
 mod cluster;
 mod devices;
 mod disk;
@@ -13,6 +14,8 @@ mod places;
 mod pools;
 mod ports;
 mod power;
+mod san;
+mod stored_disks;
 mod system_limits;
 
 use std::{path::Path, time::Duration};
@@ -51,6 +54,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     findings.extend(migration::check(&config).await);
     findings.extend(networks::check(&config).await);
     findings.extend(power::check(&config, client.as_ref().ok()).await);
+    findings.extend(ceph::check(&config).await);
     let programs = Programs::of(&config);
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {

@@ -23,6 +23,7 @@ pub mod managed_tls;
 pub mod metrics;
 pub mod node_setup;
 pub mod pinning;
+pub mod pool_growth;
 pub mod sealing;
 mod sign_in;
 pub mod systemd;

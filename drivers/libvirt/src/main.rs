@@ -19,6 +19,7 @@ mod libvirt;
 mod migration;
 mod network;
 mod overview;
+mod progress;
 mod reconfigure;
 mod record;
 mod store;
@@ -76,6 +77,9 @@ struct Options {
     /// A kind of devices that guests may get, with its entry of `[host.devices]` as JSON; repeat for more.
     #[arg(long = "device", value_name = "KIND=JSON", value_parser = guest::devices::parse_offer)]
     devices: Vec<(domain::name::Name, drivers::device::Offer)>,
+    /// Extend this pool over its whole LUN, and exit. `novacron node grow-pool` runs this beside the host's driver.
+    #[arg(long, value_name = "lvm:GROUP", hide = true)]
+    grow_pool: Option<drivers::pool::lvm::VolumeGroup>,
 }
 
 fn main() -> ExitCode {
@@ -92,6 +96,10 @@ fn main() -> ExitCode {
 }
 
 fn run(options: Options) -> Result<()> {
+    if let Some(group) = options.grow_pool {
+        return store::lvm::grow_pool(group, &options.state);
+    }
+
     // The node disables transparent huge pages, and child processes inherit that. Enable them again for a session
     // libvirtd and its guests.
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(false) {

@@ -1,5 +1,8 @@
 //! A volume group on a LUN that several hosts share, reached through `lvm` and `sg_persist`.
 
+pub mod device;
+mod search;
+
 use std::{
     collections::BTreeMap,
     fmt,
@@ -18,10 +21,14 @@ use super::with_deadline;
 
 /// The prefix of a volume group's location.
 pub const SCHEME: &str = "lvm:";
+/// The directory with a host's links and markers for each group. A reboot empties it.
+pub const ROOT: &str = "/run/novacron/lvm";
 const TIMEOUT: Duration = Duration::from_secs(60);
 const ATTEMPTS: usize = 5;
 /// The group's tag that has the pool's id.
 const ID_TAG: &str = "novacron-pool=";
+/// A raw volume's tag that has the size of its content, bytes.
+pub const CONTENT_TAG: &str = "content-bytes=";
 /// device-mapper's name for a volume has at most 127 characters. It contains the group's, with hyphens doubled.
 const NAME_MAX: usize = 20;
 
@@ -41,6 +48,8 @@ pub struct Metadata {
     pub usage: FileSystemUsage,
     /// The LUN on this host.
     pub device: PathBuf,
+    /// The end of the group's last extent on the LUN.
+    pub end_bytes: u64,
     /// The logical volumes, by name.
     pub volumes: BTreeMap<String, Volume>,
 }
@@ -52,6 +61,8 @@ pub struct Volume {
     pub bytes: u64,
     /// Its UUID, without hyphens.
     pub uuid: String,
+    /// The size in its [`CONTENT_TAG`].
+    pub content_bytes: Option<u64>,
 }
 
 impl FromStr for VolumeGroup {
@@ -154,28 +165,49 @@ pub fn paths(device: &Path) -> Vec<PathBuf> {
 }
 
 impl Metadata {
-    /// Parses the output of `lvm fullreport`. Also returns the number of physical volumes.
-    fn parse(output: &str) -> Option<(Metadata, usize)> {
-        let report = &serde_json::from_str::<Value>(output).ok()?["report"][0];
-        let (group, devices) = (&report["vg"][0], report["pv"].as_array()?);
+    /// Parses the output of `lvm fullreport`.
+    fn parse(output: &str, device: PathBuf) -> Result<Metadata> {
+        let output: Value = serde_json::from_str(output).unwrap_or_default();
+        let report = &output["report"][0];
+        if report["pv"].as_array().is_some_and(|devices| devices.len() > 1) {
+            return Err(Error::other(
+                "the volume group has several physical volumes; make a group and a pool of each LUN",
+            ));
+        }
+
+        Metadata::from_report(report, device)
+            .ok_or_else(|| Error::other("the output of `lvm fullreport` is unexpected"))
+    }
+
+    fn from_report(report: &Value, device: PathBuf) -> Option<Metadata> {
         let number = |value: &Value| value.as_str()?.parse::<u64>().ok();
         let volume = |row: &Value| {
-            let uuid = row["lv_uuid"].as_str()?.replace('-', "");
-            Some((
-                row["lv_name"].as_str()?.to_owned(),
-                Volume { bytes: number(&row["lv_size"])?, uuid },
-            ))
+            let mut tags = row["lv_tags"].as_str()?.split(',');
+            let volume = Volume {
+                bytes: number(&row["lv_size"])?,
+                uuid: row["lv_uuid"].as_str()?.replace('-', ""),
+                content_bytes: tags.find_map(|tag| tag.strip_prefix(CONTENT_TAG)?.parse().ok()),
+            };
+            Some((row["lv_name"].as_str()?.to_owned(), volume))
         };
-        let metadata = Metadata {
+
+        let group = &report["vg"][0];
+        Some(Metadata {
             tags: group["vg_tags"].as_str()?.split_terminator(',').map(str::to_owned).collect(),
             usage: FileSystemUsage {
                 size_mib: number(&group["vg_size"])? >> 20,
                 free_mib: number(&group["vg_free"])? >> 20,
             },
-            device: devices.first()?["pv_name"].as_str()?.into(),
+            device,
+            end_bytes: number(&report["pv"][0]["pe_start"])? + number(&group["vg_size"])?,
             volumes: report["lv"].as_array()?.iter().map(volume).collect::<Option<_>>()?,
-        };
-        Some((metadata, devices.len()))
+        })
+    }
+
+    /// Whether another host has grown the group beyond the size that this host knows of the LUN.
+    #[must_use]
+    pub fn exceeds_device(&self) -> bool {
+        device::size_bytes(&self.device).is_ok_and(|bytes| bytes < self.end_bytes)
     }
 
     fn id(&self) -> Option<PoolId> {
@@ -184,41 +216,6 @@ impl Metadata {
 }
 
 impl VolumeGroup {
-    /// Reads the metadata. This needs no lock.
-    ///
-    /// # Errors
-    /// If it fails. A group that is not visible counts as silent: that is how a LUN looks whose paths have failed.
-    pub fn read(&self) -> Result<Metadata> {
-        const REPORT: &str = "fullreport --readonly --reportformat json --units b --nosuffix \
-            --configreport vg -o vg_tags,vg_size,vg_free --configreport pv -o pv_name \
-            --configreport lv -o lv_name,lv_size,lv_uuid --configreport seg -o segtype --configreport pvseg -o pvseg_start";
-        let name = &self.name;
-        let arguments: Vec<&str> = REPORT.split(' ').chain([name.as_str()]).collect();
-        // Without a lock, a read can meet another host's change, or udev while it renews the LUN's links.
-        let mut output = run("lvm", &arguments, None);
-        for _ in 1..ATTEMPTS {
-            if output.as_ref().is_err_and(|error| error.kind() != ErrorKind::TimedOut) {
-                std::thread::sleep(Duration::from_millis(fastrand::u64(50..200)));
-                output = run("lvm", &arguments, None);
-            }
-        }
-        let output = output.map_err(|error| {
-            if !error.to_string().contains("not found") {
-                return error;
-            }
-            let message =
-                format!("this host sees no volume group {name}; check `vgs` and `multipath -ll`");
-            Error::new(ErrorKind::TimedOut, message)
-        })?;
-        match Metadata::parse(&output) {
-            Some((metadata, 1)) => Ok(metadata),
-            Some(_) => Err(Error::other(format!(
-                "volume group {name} has several physical volumes; make a group and a pool of each LUN"
-            ))),
-            None => Err(Error::other("the output of `lvm fullreport` is unexpected")),
-        }
-    }
-
     /// Checks that the LUN has SCSI reservations. Returns the number of this host's paths to it.
     ///
     /// # Errors
@@ -242,7 +239,8 @@ impl VolumeGroup {
     }
 
     pub(super) fn create_id(&self) -> Result<PoolId> {
-        let metadata = self.read()?;
+        // Also search devices that are no LUNs, to say what is wrong with a group on one.
+        let metadata = self.search(device::candidates()).or_else(|_| self.read())?;
         if let Some(id) = metadata.id() {
             return Ok(id);
         }
@@ -252,7 +250,9 @@ impl VolumeGroup {
         }
         self.check_reservations()?;
         let tag = format!("{ID_TAG}{}", PoolId::from_untyped_uuid(uuid::Uuid::now_v7()));
-        run("lvm", &["vgchange", "--setautoactivation=n", "--addtag", &tag, &self.name], None)?;
+        let devices = format!("--devices={}", metadata.device.display());
+        let change = ["vgchange", &devices, "--setautoactivation=n", "--addtag", &tag, &self.name];
+        run("lvm", &change, None)?;
         self.read_id()
     }
 

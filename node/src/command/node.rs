@@ -14,7 +14,7 @@ use novacron::{
     config::{Config, NETWORK_SOCKET, location},
     emergency,
     files::IdentityFiles,
-    managed_tls, node_setup,
+    managed_tls, node_setup, pool_growth,
 };
 
 use super::{
@@ -54,6 +54,16 @@ pub(super) enum Node {
         /// The Ceph user, without `client.`. The default is admin.
         #[arg(long, value_name = "NAME")]
         ceph_user: Option<String>,
+    },
+    /// Extend a pool on a SAN after its LUN was enlarged.
+    ///
+    /// Run it as root on one of the pool's hosts. Nodes and guests keep running, and the other hosts notice the new
+    /// size by themselves.
+    GrowPool {
+        /// The pool's name in the configuration file, or `lvm:GROUP`.
+        pool: String,
+        #[command(flatten)]
+        config: ConfigFile,
     },
     /// Let a host take over disks from another cluster, or from before it was renamed.
     ///
@@ -118,6 +128,7 @@ impl Node {
     const fn config(&self) -> Option<&ConfigFile> {
         match self {
             Node::Reset { config, .. }
+            | Node::GrowPool { config, .. }
             | Node::AdoptHost { config, .. }
             | Node::EmptyHost { config, .. }
             | Node::EmergencyAccess { config, .. }
@@ -156,6 +167,10 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
         Node::CloseMigrationPort => close_migration_port().await,
         Node::ClearNetworks => clear_networks(NETWORK_SOCKET.into()).await,
         Node::MakePool { location, ceph_user } => make_pool(&location, ceph_user.as_deref()),
+        Node::GrowPool { pool, config } => {
+            println!("{}", pool_growth::grow(&Config::read(&config.find()?)?, &pool)?);
+            Ok(())
+        }
         Node::AdoptHost { name, config, id } => {
             let inventory = HostInventory::read(&Config::read(&config.find()?)?, &name).await?;
             println!("{}", inventory.adopt(id.as_deref()).await?);

@@ -32,11 +32,15 @@ pub(super) fn check_pool(check: &str, location: &str) -> Vec<Finding> {
         }
         Location::Directory(_) | Location::Rbd(_) | Location::Lvm(_) => None,
     };
+    let of_lun = match &location {
+        Location::Lvm(group) if id.is_ok() => super::san::check_lun(check, group),
+        Location::Directory(_) | Location::Rbd(_) | Location::Lvm(_) => Vec::new(),
+    };
     let finding = match id {
         Ok(id) => Finding::good(check, format!("{location} is pool {id}")),
         Err(error) => failed(check, error),
     };
-    [finding].into_iter().chain(of_kind).collect()
+    [finding].into_iter().chain(of_kind).chain(of_lun).collect()
 }
 
 fn qemu_has_rbd() -> bool {

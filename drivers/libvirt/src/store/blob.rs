@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use drivers::DriverError;
 
 use super::{
-    lvm::{Access, Volumes},
+    lvm::Access,
     path::{DiskPath, Kind},
 };
 use crate::{context::Stores, disk::reconcile::sync, libvirt::error::io};
@@ -32,7 +32,10 @@ impl Stores<'_> {
 
         match &blob.0 {
             Kind::File(file) => return Ok(Some(file.clone())),
-            Kind::Lvm(link) => Volumes::read_file(link, &export)?,
+            Kind::Lvm(link) => {
+                let Some(volumes) = self.volumes(blob, Access::Exclusive)? else { return Ok(None) };
+                volumes.read_file(link, &export)?;
+            }
             Kind::Rbd(_) => self.rbd(blob)?.read_file(blob, &export)?,
         }
         Ok(Some(export))

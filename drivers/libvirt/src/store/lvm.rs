@@ -10,8 +10,11 @@
 mod devices;
 mod growth;
 mod holders;
+mod listing;
 mod lun;
 mod nvram;
+mod registration;
+mod resize;
 mod session;
 mod watch;
 
@@ -25,7 +28,10 @@ use std::{
 };
 
 use domain::{Fence, disk::Layer, image::FileKind};
-use drivers::{DriverError, ErrorKind, LaunchSpec, pool::lvm::VolumeGroup};
+use drivers::{
+    DriverError, ErrorKind, LaunchSpec,
+    pool::lvm::{ROOT, VolumeGroup},
+};
 use parking_lot::Mutex;
 use virt::domain::Domain;
 
@@ -46,8 +52,10 @@ pub(crate) use growth::is_nearly_full;
 pub(crate) use holders::Access;
 use holders::Permission;
 use lun::HostKey;
+pub(crate) use resize::grow_pool;
 
-const ROOT: &str = "/run/novacron/lvm";
+/// The file in the driver's state directory that has the host's key.
+const KEY_FILE: &str = "scsi-key";
 /// Stands for `/` in the name of a volume.
 const SEPARATOR: char = '+';
 
@@ -64,8 +72,6 @@ pub(crate) fn root(group: &VolumeGroup) -> PathBuf {
 pub(crate) struct San {
     group: VolumeGroup,
     key: HostKey,
-    /// The LUN. It is remembered because a host that was cut off may be unable to read the metadata.
-    device: Mutex<Option<PathBuf>>,
     users: Mutex<BTreeMap<Folder, Users>>,
 }
 
@@ -85,16 +91,26 @@ impl Folder {
 impl San {
     /// Starts the pool's watcher. `state` is the driver's state directory, which has the host's key.
     pub(crate) fn start(group: VolumeGroup, state: &Path) -> anyhow::Result<Arc<San>> {
-        let file = state.join("scsi-key");
+        let file = state.join(KEY_FILE);
         if !file.try_exists()? {
             write_durably(&file, HostKey::random().to_string().as_bytes())?;
         }
-        let key = HostKey::parse(std::fs::read_to_string(&file)?.trim());
-        let key = key.ok_or_else(|| anyhow::anyhow!("{} is damaged; remove it", file.display()))?;
-        let san = Arc::new(San { group, key, device: Mutex::default(), users: Mutex::default() });
+
+        let san = Arc::new(San::new(group, state)?);
+        if let Err(error) = san.hide_from_udev() {
+            tracing::warn!(directory = %san.group, %error, "cannot keep udev from examining the pool's volumes");
+        }
+
         let watched = san.clone();
         std::thread::Builder::new().name("san".to_owned()).spawn(move || watched.watch())?;
         Ok(san)
+    }
+
+    fn new(group: VolumeGroup, state: &Path) -> anyhow::Result<San> {
+        let file = state.join(KEY_FILE);
+        let key = HostKey::parse(std::fs::read_to_string(&file)?.trim());
+        let key = key.ok_or_else(|| anyhow::anyhow!("{} is damaged; remove it", file.display()))?;
+        Ok(San { group, key, users: Mutex::default() })
     }
 
     fn root(&self) -> PathBuf {
@@ -169,7 +185,7 @@ impl Stores<'_> {
             let allowed = placed.map(|(vm, lease)| {
                 move || {
                     self.guard
-                        .check_guard_allows(vm, lease)
+                        .check_lease_holds(vm, lease)
                         .map_err(|it| io::Error::other(it.message))
                 }
             });

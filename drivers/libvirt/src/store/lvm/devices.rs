@@ -9,9 +9,14 @@ use std::{
 };
 
 use drivers::pool::lvm::{Metadata, Volume};
+use plumbing::{Durability, Replacement};
 use rustix::fs::{Advice, fadvise, major, minor};
 
-use super::{Folder, San, nvram::is_nvram, session::Session};
+use super::{
+    Folder, San,
+    nvram::{is_nvram, store_bytes},
+    session::Session,
+};
 
 /// The directories that have folders.
 const KINDS: [&str; 2] = ["vms", "volumes"];
@@ -31,7 +36,7 @@ pub(super) fn size_bytes(device: &Path) -> Result<u64> {
 fn mapped(device: &Path) -> Result<Volume> {
     // `LVM-`, and the UUIDs of the group and of the volume.
     let uuid = attribute(device, "dm/uuid")?.get(36..).unwrap_or_default().to_owned();
-    Ok(Volume { bytes: size_bytes(device)?, uuid })
+    Ok(Volume { bytes: size_bytes(device)?, uuid, content_bytes: None })
 }
 
 fn names_in(directory: &Path) -> Result<Vec<String>> {
@@ -47,7 +52,26 @@ impl San {
         [&self.group.name, volume].map(|name| name.replace('-', "--")).join("-")
     }
 
-    fn device(&self, folder: &Folder, entry: &str) -> PathBuf {
+    /// Keeps udev from examining the pool's volumes. It would act on a label, a RAID or a volume group that a guest has
+    /// written to its flash, or that a deleted disk has left in the space.
+    pub(super) fn hide_from_udev(&self) -> Result<()> {
+        let names = KINDS.map(|kind| self.mapper_name(&Folder(kind.to_owned()).volume("*")));
+        let rule = [
+            &format!(r#"SUBSYSTEM=="block", ENV{{DM_NAME}}=="{}""#, names.join("|")),
+            r#"ENV{DM_UDEV_DISABLE_DISK_RULES_FLAG}="1""#,
+            r#"ENV{DM_UDEV_DISABLE_OTHER_RULES_FLAG}="1""#,
+            "OPTIONS:=\"nowatch\"\n",
+        ];
+
+        // In Debian's order, device-mapper's rules set the name at 55, and examine the content at 60.
+        let directory = Path::new("/run/udev/rules.d");
+        let file = directory.join(format!("57-novacron-{}.rules", self.group.name));
+        std::fs::create_dir_all(directory)?;
+        Replacement::new(&file, Durability::Volatile).write(rule.join(", ").as_bytes())?;
+        drivers::pool::lvm::run("udevadm", &["control", "--reload"], None).map(drop)
+    }
+
+    pub(super) fn device(&self, folder: &Folder, entry: &str) -> PathBuf {
         Path::new("/dev/mapper").join(self.mapper_name(&folder.volume(entry)))
     }
 
@@ -113,22 +137,29 @@ impl Session<'_> {
         }
     }
 
-    /// Makes all reads and writes of the host's volumes fail, also for processes that have them open.
-    pub(super) fn disconnect_all(&self) -> Result<()> {
+    fn change_all(&self, command: &[&str]) -> Result<()> {
         let Active(_, all) = self.active()?;
-        self.dmsetup(
-            &["wipe_table", "--force", "--noflush", "--nolockfs"],
-            all.iter().map(|(name, _)| &**name),
-        )
+        self.dmsetup(command, all.iter().map(|(name, _)| &**name))
+    }
+
+    /// Makes all reads and writes of the host's volumes fail, also for processes that have them open, and those that
+    /// `suspend_all` has delayed.
+    pub(super) fn disconnect_all(&self) -> Result<()> {
+        self.change_all(&["wipe_table", "--force", "--noflush", "--nolockfs"])
+    }
+
+    /// Waits for the requests that are under way, and delays all further ones.
+    pub(super) fn suspend_all(&self) -> Result<()> {
+        self.change_all(&["suspend", "--noflush", "--nolockfs"])
+    }
+
+    pub(super) fn resume_all(&self) -> Result<()> {
+        self.change_all(&["resume", "--noudevsync"])
     }
 
     pub(super) fn link(&self, folder: &Folder, entry: &str) -> Result<()> {
-        let (link, device) =
-            (self.san.directory(folder).join(entry), self.san.device(folder, entry));
-        if !link.is_symlink() {
-            symlink(&device, link)?;
-        }
-        if is_nvram(entry) { self.shorten(&device) } else { Ok(()) }
+        let link = self.san.directory(folder).join(entry);
+        if link.is_symlink() { Ok(()) } else { symlink(self.san.device(folder, entry), link) }
     }
 
     /// Makes a folder's devices and links match the metadata. `was_disconnected`: no device matches it.
@@ -155,9 +186,14 @@ impl Session<'_> {
         };
         let (mut inactive, mut outdated) = (Vec::new(), Vec::new());
         for (entry, volume) in volumes() {
-            match mapped(&self.san.device(folder, entry)) {
+            let path = self.san.device(folder, entry);
+            let bytes =
+                || if is_nvram(entry) { store_bytes(entry, volume, &path) } else { volume.bytes };
+            match mapped(&path) {
                 Err(_) => inactive.push(self.path_of(folder, entry)),
-                Ok(device) if was_disconnected || device != *volume && !is_nvram(entry) => {
+                Ok(device)
+                    if was_disconnected || device.uuid != volume.uuid || device.bytes < bytes() =>
+                {
                     outdated.push(self.path_of(folder, entry))
                 }
                 Ok(_) => {}
@@ -170,10 +206,15 @@ impl Session<'_> {
                 self.lvm("lvchange", &arguments)?;
             }
         }
-        for (entry, _) in volumes() {
+        for (entry, volume) in volumes() {
             self.link(folder, entry)?;
             // This host's cache may have what another host has overwritten.
             fadvise(File::open(directory.join(entry))?, 0, None, Advice::DontNeed)?;
+
+            if is_nvram(entry) {
+                let device = self.san.device(folder, entry);
+                self.shorten(&device, store_bytes(entry, volume, &device))?;
+            }
         }
         Ok(())
     }

@@ -99,7 +99,11 @@ impl San {
         if access == Access::Read
             || session.holds(&metadata, folder) && (is_alone || session.active()?.is_open(folder))
         {
-            return session.connect(&metadata, folder, false);
+            session.connect(&metadata, folder, false)?;
+            if access == Access::Exclusive && is_alone {
+                session.upgrade_stores(&metadata, folder)?;
+            }
+            return Ok(());
         }
         session.disconnect(folder)?;
         session.locked(&|| session.add_tag(folder))?;
@@ -188,9 +192,11 @@ impl Session<'_> {
     fn take(&self, folder: &Folder) -> Result<()> {
         self.reconnect()?;
         let metadata = self.read()?;
-        self.others(&metadata, folder)?;
+        let others = self.others(&metadata, folder)?;
         self.connect(&metadata, folder, false)?;
-        File::create(self.held_marker(folder)).map(drop)
+        File::create(self.held_marker(folder))?;
+
+        if others.is_empty() { self.upgrade_stores(&metadata, folder) } else { Ok(()) }
     }
 
     /// Gives up folders that no process has open.

@@ -114,9 +114,8 @@ impl Lun<'_> {
 
     /// Registers the host's key on all paths. From then on the host can write.
     pub(super) fn register(&self) -> Result<()> {
-        let options = format!("--out --register-ignore --param-sark={}", self.key);
         let register = |path| {
-            self.register_with(path, &options)?;
+            self.register_path(path, self.key.0)?;
             self.send(path, &format!("--out --reserve {RESERVATION} --param-rk={}", self.key))
                 .map(drop)
         };
@@ -124,24 +123,75 @@ impl Lun<'_> {
         if results.iter().any(Result::is_ok) { Ok(()) } else { results.pop().unwrap_or(Ok(())) }
     }
 
-    /// Whether all paths that reach the LUN have the host's key. Ends a lock that an earlier process has left.
-    pub(super) fn is_registered(&self) -> Result<bool> {
-        let own = |keys: Vec<u64>| keys.into_iter().filter(|key| HostKey::of(*key) == self.key);
-        let keys: BTreeSet<u64> = own(self.keys()?).collect();
-        for path in 0..self.paths.len() {
+    /// This host's keys, once for each of its registrations.
+    pub(super) fn own_keys(&self) -> Result<Vec<u64>> {
+        Ok(self.keys()?.into_iter().filter(|key| HostKey::of(*key) == self.key).collect())
+    }
+
+    /// Whether the LUN has the host's plain key, if only for a path that is gone. A preemption leaves none.
+    pub(super) fn has_plain_key(&self) -> Result<bool> {
+        Ok(self.keys()?.contains(&self.key.0))
+    }
+
+    /// A key of this host that differs from its plain one. Other hosts take it for a lock.
+    pub(super) fn marked_key(&self) -> u64 {
+        self.key.0 | fastrand::u64(1..=LOCK_BITS)
+    }
+
+    /// Changes marked keys back to the plain one, which ends a lock that an earlier process has left. Returns the paths
+    /// that reach the LUN but have no key. Paths that do not reach it are dropped, so that no later command waits for them.
+    pub(super) fn reset_keys(&mut self) -> Result<Vec<usize>> {
+        let keys: BTreeSet<u64> = self.own_keys()?.into_iter().collect();
+
+        let mut reachable = Vec::new();
+        let mut without_key = Vec::new();
+        for (path, device) in self.paths.iter().enumerate() {
             let mut attempts = keys.iter().map(|key| self.change_key(path, *key, self.key.0));
-            if attempts.all(|result| result.is_err_and(|error| is_refusal(&error))) {
-                return Ok(false);
+            match attempts.find(|result| !result.as_ref().is_err_and(is_refusal)) {
+                Some(Ok(())) => {}
+                Some(Err(_)) => continue,
+                None => without_key.push(reachable.len()),
+            }
+            reachable.push(device.clone());
+        }
+        self.paths = reachable;
+
+        if keys.iter().any(|key| *key != self.key.0) {
+            // A marked key that is still there belongs to a path that has failed.
+            for key in self.own_keys()?.into_iter().filter(|key| *key != self.key.0) {
+                self.remove_key(key)?;
             }
         }
-        if keys.len() > 1 {
-            // A lock that is still there belongs to a path that has failed.
-            own(self.keys()?)
-                .filter(|key| *key != self.key.0)
-                .try_for_each(|key| self.remove_key(key))?;
-        }
+        Ok(without_key)
+    }
+
+    /// Reserves the LUN for the hosts with a key. It changes nothing if the LUN is reserved.
+    pub(super) fn reserve(&self) -> Result<()> {
         let reserve = format!("--out --reserve {RESERVATION} --param-rk={}", self.key);
-        self.on_any_path(|path| self.send(path, &reserve)).map(|_| true)
+        self.on_any_path(|path| self.send(path, &reserve)).map(drop)
+    }
+
+    /// Gives a path a key. The LUN allows this even if the host was preempted.
+    pub(super) fn register_path(&self, path: usize, key: u64) -> Result<()> {
+        self.register_with(path, &format!("--out --register-ignore --param-sark={key:x}"))
+    }
+
+    /// Removes the keys of paths that are gone. The paths in `new` must not have the plain key. Follow it by
+    /// `reset_keys`.
+    ///
+    /// The LUN removes keys only by value, so the present paths first change to `marked`. They can write throughout.
+    pub(super) fn remove_stale_keys(&self, new: &[usize], marked: u64) -> Result<()> {
+        let old: Vec<usize> = (0..self.paths.len()).filter(|path| !new.contains(path)).collect();
+        if self.keys()?.iter().filter(|key| **key == self.key.0).count() <= old.len() {
+            return Ok(());
+        }
+
+        for path in &old {
+            self.change_key(*path, self.key.0, marked)?;
+        }
+        let keys = format!("--param-rk={marked:x} --param-sark={}", self.key);
+        let path = old.first().copied().unwrap_or_default();
+        self.send(path, &format!("--out --preempt {RESERVATION} {keys}")).map(drop)
     }
 
     /// Aborts the key's commands that are under way too, if the LUN can. A key that is gone is no error.
@@ -189,7 +239,7 @@ impl Lun<'_> {
     pub(super) fn lock(&self) -> Result<()> {
         let begun = Instant::now();
         while begun.elapsed() < LOCK_TIMEOUT {
-            let key = self.key.0 | fastrand::u64(1..=LOCK_BITS);
+            let key = self.marked_key();
             let path =
                 self.on_any_path(|path| self.change_key(path, self.key.0, key).map(|()| path))?;
             self.lock.set(Some((path, key)));

@@ -1,8 +1,4 @@
-//! One change to a pool at a time, and the way back for a host that was preempted.
-//!
-//! Any host can register its key again, and its old guests could then write. So it first *disconnects* all its volumes,
-//! and afterwards connects only those that it still holds. Because of this, to preempt a host is always safe: at worst
-//! its guests pause for a moment.
+//! One change to a pool at a time.
 
 use std::{
     cell::Cell,
@@ -24,28 +20,47 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(super) struct Session<'a> {
     pub(super) san: &'a San,
     local_lock: File,
+    pub(super) device: PathBuf,
     paths: Vec<PathBuf>,
     lock: Cell<Option<(usize, u64)>>,
 }
 
 impl San {
     pub(super) fn session(&self) -> Result<Session<'_>> {
-        let known = self.device.lock().clone();
-        let paths = match known.map(|device| lvm::paths(&device)).filter(|paths| !paths.is_empty())
-        {
-            Some(paths) => paths,
-            None => {
-                let device = self.group.read()?.device;
-                lvm::paths(self.device.lock().insert(device))
-            }
+        let mut session = self.local_session()?;
+
+        // A host that was cut off may be unable to read the metadata, so a known device is preferred.
+        session.device =
+            match self.group.known_device().filter(|known| !lvm::paths(known).is_empty()) {
+                Some(device) => device,
+                None => self.group.read()?.device,
+            };
+        self.group.pin(&session.device)?;
+        session.paths = lvm::paths(&session.device);
+        Ok(session)
+    }
+
+    /// A session without the LUN. It ends a suspension that a dead process has left, in which guests cannot be killed.
+    pub(super) fn local_session(&self) -> Result<Session<'_>> {
+        let session = Session {
+            san: self,
+            local_lock: self.lock_locally()?,
+            device: PathBuf::new(),
+            paths: Vec::new(),
+            lock: Cell::default(),
         };
+        session.disconnect_if_suspended()?;
+        Ok(session)
+    }
+
+    fn lock_locally(&self) -> Result<File> {
         std::fs::create_dir_all(self.root())?;
-        let (local_lock, begun) = (File::create(self.root().join("lock"))?, Instant::now());
+        let file = File::create(self.root().join("lock"))?;
+
+        let begun = Instant::now();
         loop {
-            match local_lock.try_lock() {
-                Ok(()) => {
-                    return Ok(Session { san: self, local_lock, paths, lock: Cell::default() });
-                }
+            match file.try_lock() {
+                Ok(()) => return Ok(file),
                 Err(TryLockError::Error(error)) => return Err(error),
                 Err(TryLockError::WouldBlock) if begun.elapsed() > TIMEOUT => {
                     return Err(Error::new(ErrorKind::TimedOut, "an earlier change has not ended"));
@@ -70,35 +85,24 @@ impl Session<'_> {
         lvm::run(program, arguments, Some(&self.local_lock))
     }
 
-    /// Runs a command of LVM. It would otherwise keep a copy of the metadata for every change.
+    /// Runs a command of LVM on this LUN alone. It keeps the newest metadata in `/etc/lvm/backup`, but no history.
     pub(super) fn lvm(&self, command: &str, arguments: &[&str]) -> Result<()> {
-        let options = [command, "--yes", "--config", "backup{archive=0}"];
+        let devices = format!("--devices={}", self.device.display());
+        let options = [command, &devices, "--yes", "--config", "backup{backup=1 archive=0}"];
         self.run("lvm", &[&options, arguments].concat()).map(drop)
     }
 
+    /// Reads the metadata, and follows a growth of the LUN.
     pub(super) fn read(&self) -> Result<Metadata> {
-        self.san.group.read()
-    }
+        let metadata = self.san.group.read()?;
 
-    /// Exists while the host's volumes may be disconnected.
-    fn disconnected_marker(&self) -> PathBuf {
-        self.san.root().join("disconnected")
-    }
-
-    /// Gives all paths the host's key, if one lacks it.
-    pub(super) fn register(&self) -> Result<()> {
-        if self.lun().is_registered()? {
-            return Ok(());
+        // If this fails, the volumes in the old part of the LUN still work.
+        if metadata.exceeds_device()
+            && let Err(error) = self.rescan()
+        {
+            tracing::warn!(directory = %self.san.group, %error, "cannot follow the growth of the LUN");
         }
-        tracing::info!(directory = %self.san.group, "registering this host's key");
-        File::create(self.disconnected_marker())?;
-        self.disconnect_all()?;
-        self.lun().register()
-    }
-
-    /// Connects the volumes again if `register` has disconnected them.
-    pub(super) fn reconnect(&self) -> Result<()> {
-        if self.disconnected_marker().try_exists()? { self.locked(&|| Ok(())) } else { Ok(()) }
+        Ok(metadata)
     }
 
     /// Runs `change` while no other host changes the metadata.
@@ -115,28 +119,12 @@ impl Session<'_> {
         result
     }
 
-    /// Needs the lock: a host that has preempted this one has it until it has taken what it wanted.
-    fn connect_held(&self) -> Result<()> {
-        if !self.disconnected_marker().try_exists()? {
-            return Ok(());
-        }
-        let metadata = self.read()?;
-        for folder in self.folders()? {
-            if self.holds(&metadata, &folder) {
-                self.connect(&metadata, &folder, true)?;
-            } else {
-                tracing::warn!(directory = folder.0, "another host has taken these disks");
-                self.abandon(&folder)?;
-            }
-        }
-        std::fs::remove_file(self.disconnected_marker())
-    }
-
     pub(super) fn path_of(&self, folder: &Folder, entry: &str) -> String {
         format!("{}/{}", self.san.group.name, folder.volume(entry))
     }
 
-    /// Creates a volume. It has the data of whoever had its space before, which qcow2 never reads.
+    /// Creates a volume. Its space still has the data of deleted disks: qcow2 never reads that, and a raw volume
+    /// must be zeroed.
     pub(super) fn create(&self, folder: &Folder, entry: &str, bytes: u64) -> Result<()> {
         let (size, name) = (format!("--size={}m", bytes.div_ceil(1 << 20)), folder.volume(entry));
         let options =

@@ -13,7 +13,6 @@ use super::{
     Folder, San, Users,
     devices::{Active, attribute},
     holders::{all_holders, holders},
-    lun::HostKey,
     session::Session,
 };
 use crate::{disk::encryption::is_layer, store::medium::Room};
@@ -24,10 +23,22 @@ const SLOW_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a host keeps a folder that nobody wants. The backup program has as long to open the layers that it was given.
 const IDLE_TIME: Duration = Duration::from_secs(60);
 
+/// A path, its number since the host has booted, and its count of errors. A path can return under its old name and
+/// without its key; one of the two numbers then changes, at the latest when a write is refused.
+type PathState = (PathBuf, [Option<String>; 2]);
+
+fn path_states(session: &Session) -> Vec<PathState> {
+    let state = |path: PathBuf| {
+        let numbers = ["diskseq", "device/ioerr_cnt"].map(|name| attribute(&path, name).ok());
+        (path, numbers)
+    };
+    session.lun().paths.into_iter().map(state).collect()
+}
+
 #[derive(Default)]
 struct Watcher {
     /// The paths and the host's keys when it was last found registered.
-    registered: Option<(Vec<PathBuf>, Vec<u64>)>,
+    registered: Option<(Vec<PathState>, Vec<u64>)>,
     /// The sectors that were written to each layer when it last had room.
     written: BTreeMap<PathBuf, String>,
 }
@@ -65,13 +76,18 @@ impl San {
 
 impl Watcher {
     fn run(&mut self, san: &San, is_slow: bool) -> Result<()> {
-        // A group that is not a pool must not get a reservation.
         if self.registered.is_none() {
+            // This comes first, since it also works while the LUN does not.
+            drop(san.local_session()?);
+
+            // A group that is not a pool must not get a reservation.
             drivers::pool::Location::Lvm(san.group.clone()).read_id()?;
         }
         let session = san.session()?;
+        let has_same_paths =
+            self.registered.as_ref().is_some_and(|(paths, _)| *paths == path_states(&session));
         let folders = session.folders()?;
-        if folders.is_empty() && !is_slow && san.users.lock().is_empty() {
+        if has_same_paths && folders.is_empty() && !is_slow && san.users.lock().is_empty() {
             return Ok(());
         }
         self.stay_registered(&session, is_slow)?;
@@ -82,10 +98,7 @@ impl Watcher {
 
     fn stay_registered(&mut self, session: &Session, is_slow: bool) -> Result<()> {
         let lun = session.lun();
-        let seen = || -> Result<_> {
-            let own = lun.keys()?.into_iter().filter(|key| HostKey::of(*key) == lun.key);
-            Ok(Some((lun.paths.clone(), own.collect())))
-        };
+        let seen = || lun.own_keys().map(|keys| Some((path_states(session), keys)));
         if is_slow || self.registered != seen()? {
             session.register()?;
             // If another host has preempted this one just now, the next round sees that the list is empty.

@@ -1,6 +1,8 @@
 //! Disks on a SAN. The hosts are emulated machines, so each test does much after one boot.
 
+mod contents;
 mod crashes;
+mod multipath;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -21,6 +23,13 @@ type SanBench = Bench<SanHost>;
 
 /// `None` if this machine cannot run the test.
 async fn start<const N: usize>(what: &str, has_ceph: bool) -> Option<[SanBench; N]> {
+    start_hosts(what, || SanHost::start(N, &programs(), has_ceph).unwrap()).await
+}
+
+async fn start_hosts<const N: usize>(
+    what: &str,
+    hosts: impl FnOnce() -> Vec<SanHost>,
+) -> Option<[SanBench; N]> {
     if let Err(reason) = novacron_lab::san_is_possible() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
         println!("SKIPPED {what}: {reason}");
@@ -30,7 +39,7 @@ async fn start<const N: usize>(what: &str, has_ceph: bool) -> Option<[SanBench; 
         return None;
     }
     let mut benches = Vec::new();
-    for host in SanHost::start(N, &programs(), has_ceph).unwrap() {
+    for host in hosts() {
         benches.push(Bench::on(host).await);
     }
     benches.try_into().ok()
