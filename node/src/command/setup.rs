@@ -279,7 +279,7 @@ async fn check_machine(config: &Config, hint: &str) -> Result<()> {
 
 /// Writes a file atomically. A partial file would block the next attempt.
 pub(super) fn write_atomically(path: &Path, mode: u32, text: &str) -> io::Result<()> {
-    Replacement::new(path, Durability::Content).concurrent().mode(mode).write(text.as_bytes())
+    Replacement::new(path, Durability::Full).concurrent().mode(mode).write(text.as_bytes())
 }
 
 /// Creates a file's parent directories.
