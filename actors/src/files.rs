@@ -1,5 +1,9 @@
 //! This node's image files, named by their SHA-256. Its hosts boot from them, and peers fetch them.
 
+mod downloads;
+
+pub(crate) use downloads::Fetch;
+
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     io::Read,
@@ -14,9 +18,8 @@ use std::{
 
 use domain::{
     State,
-    envelope::Command,
     id::Digest,
-    image::{File, Image, ImageCommand, content},
+    image::{File, Image, content},
     setting::Key,
 };
 use drivers::{DriverError, ErrorKind};
@@ -27,8 +30,6 @@ use tokio::io::AsyncWriteExt;
 
 use crate::disk;
 
-/// Longest wait for a download. After it the download continues in the background, and the caller retries.
-const FETCH_WAIT: Duration = Duration::from_secs(10);
 /// How long a file is kept that no image uses. Its image may be about to be created.
 const UNUSED_AFTER: Duration = Duration::from_secs(3_600);
 /// Extension of an incomplete file.
@@ -37,8 +38,7 @@ const PARTIAL_EXTENSION: &str = "tmp";
 /// The image files on one node.
 pub struct ImageFiles {
     directory: PathBuf,
-    /// One lock per file, so that it is fetched only once.
-    locks: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
+    downloads: Mutex<HashMap<Digest, downloads::Download>>,
     /// Disk space reserved for the unwritten parts of all incoming files.
     reserved_bytes: Arc<AtomicU64>,
 }
@@ -57,7 +57,7 @@ impl ImageFiles {
             }
         }
         let directory = directory.canonicalize()?;
-        Ok(ImageFiles { directory, locks: Mutex::default(), reserved_bytes: Arc::default() })
+        Ok(ImageFiles { directory, downloads: Mutex::default(), reserved_bytes: Arc::default() })
     }
 
     /// Returns a file's path if it exists, and touches it so that it is kept until its image is created.
@@ -133,69 +133,13 @@ impl ImageFiles {
         files.map(|file| Some((file.sha256, self.path(file.sha256)?))).collect()
     }
 
-    /// Fetches the missing files of an image from a peer. A slow download continues in the background after this has
-    /// returned.
-    ///
-    /// # Errors
-    /// If no peer provides a file, or the download is still running.
-    pub(crate) async fn fetch_missing(
-        self: &Arc<Self>,
+    async fn fetch(
+        &self,
         store: &Store,
         image: &Image,
+        file: &File,
+        done_bytes: &AtomicU64,
     ) -> Result<(), DriverError> {
-        for file in image.files.iter().filter(|file| self.path(file.sha256).is_none()) {
-            let in_progress = |_| {
-                let message = format!("image {} is still being copied to this node", image.name);
-                DriverError::new(ErrorKind::Transient, message)
-            };
-            let fetch_lock = self.fetch_lock(file.sha256).lock_owned();
-            let fetch_lock =
-                tokio::time::timeout(FETCH_WAIT, fetch_lock).await.map_err(in_progress)?;
-            let (files, store) = (self.clone(), store.clone());
-            let (image, file) = (image.clone(), file.clone());
-            let fetching = tokio::spawn(async move {
-                let _guard = fetch_lock;
-                match files.path(file.sha256) {
-                    Some(_) => Ok(()),
-                    None => files.fetch(&store, &image, &file).await,
-                }
-            });
-            let fetched = tokio::time::timeout(FETCH_WAIT, fetching).await.map_err(in_progress)?;
-            fetched.map_err(|error| {
-                DriverError::new(ErrorKind::Transient, format!("the copy was interrupted: {error}"))
-            })??;
-        }
-        if !image.files.is_empty() && !image.holders.contains(&store.node()) {
-            let held = Command::Image(ImageCommand::Held { image: image.id });
-            if let Err(error) = store.propose_as_node(held).await {
-                tracing::debug!(%error, image = %image.name, "cannot report this node's copy of an image");
-            }
-        }
-        Ok(())
-    }
-
-    /// Fetches the missing files of an image from a peer, and waits for the downloads.
-    pub(crate) async fn fetch_all(&self, store: &Store, image: &Image) -> Result<(), DriverError> {
-        for file in &image.files {
-            let _guard = self.fetch_lock(file.sha256).lock_owned().await;
-            if self.path(file.sha256).is_none() {
-                self.fetch(store, image, file).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether a file of the image is being downloaded.
-    pub(crate) fn is_fetching(&self, image: &Image) -> bool {
-        image.files.iter().any(|file| self.fetch_lock(file.sha256).try_lock().is_err())
-    }
-
-    fn fetch_lock(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
-        let mut locks = self.locks.lock();
-        locks.entry(file).or_default().clone()
-    }
-
-    async fn fetch(&self, store: &Store, image: &Image, file: &File) -> Result<(), DriverError> {
         let view = store.view();
         let mut holders: Vec<_> =
             image.holders.iter().copied().filter(|holder| *holder != store.node()).collect();
@@ -211,7 +155,7 @@ impl ImageFiles {
             let incoming = self.receive(full_percent, Some(file.sha256), file.size_bytes);
             let mut incoming = incoming.await?;
             let name = view.state.nodes.get(&holder).map_or("?", |node| node.name.as_str());
-            match copy(store, holder, file, &mut incoming).await {
+            match copy(store, holder, file, &mut incoming, done_bytes).await {
                 Ok(()) => match incoming.finish().await {
                     Ok(_) => {
                         tracing::info!(image = %image.name, part = file.kind.as_str(), from = name, "copied an image file from another node");
@@ -265,11 +209,13 @@ async fn copy(
     holder: domain::id::NodeId,
     file: &File,
     incoming: &mut IncomingFile,
+    done_bytes: &AtomicU64,
 ) -> Result<(), String> {
     let fetch = store.fetch(holder, file.sha256).await?;
     let mut fetch = fetch.ok_or("it has no copy")?;
     while let Some(chunk) = fetch.next().await? {
         incoming.write(&chunk).await.map_err(|error| error.message)?;
+        done_bytes.store(file.size_bytes - incoming.remaining(), Ordering::Relaxed);
     }
     Ok(())
 }

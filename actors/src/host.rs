@@ -7,9 +7,11 @@
 mod act;
 mod capabilities;
 mod claim;
+mod comparison;
 pub(crate) mod host_guard;
 mod instance;
 mod launch;
+mod long_call;
 mod machine_record;
 mod migration;
 mod network_wait;
@@ -23,6 +25,7 @@ mod shutdown_grace;
 mod sweep;
 mod timed_waits;
 mod volumes;
+mod waiting;
 mod work_queue;
 mod zone;
 
@@ -55,6 +58,7 @@ pub(crate) use instance::with_timeout;
 use instance::{HostContext, InstanceActor, InstanceTask};
 pub(crate) use launch::launch_spec;
 pub use launch::local_launch_spec;
+pub(crate) use long_call::while_advancing;
 use probe::{Probe, ProbeActor};
 use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;
@@ -119,6 +123,7 @@ pub(crate) struct HostState {
     /// Number of orphans left untouched by the last sweep. An increase is logged.
     orphans_kept: usize,
     volumes: VolumeTasks,
+    listings: comparison::Listings,
     /// Rented machines without a VM, by orphan id, and since when every sweep has found them.
     orphaned_since: BTreeMap<String, Instant>,
     /// Machines from before a restore that were seen stopped. Users may restart them; they are not shut down again.
@@ -142,7 +147,16 @@ impl HostActor {
         let (auth_failures, agents) =
             (context.zones.auth_failures.clone(), context.disk_agents.clone());
         let state = HostState {
-            context: HostContext { store, host, reporter, images, provider, auth_failures, agents },
+            context: HostContext {
+                store,
+                host,
+                reporter,
+                images,
+                provider,
+                auth_failures,
+                agents,
+                long_calls: waiting::LongCalls::default(),
+            },
             driver_changes,
             stopping,
             max_parallel: context.max_parallel_actions,
@@ -163,6 +177,7 @@ impl HostActor {
             owner_verified: false,
             orphans_kept: 0,
             volumes: VolumeTasks::default(),
+            listings: comparison::Listings::default(),
             orphaned_since: BTreeMap::new(),
             stopped_orphans: BTreeSet::new(),
             claim: Claim::default(),
@@ -218,6 +233,7 @@ impl Actor for HostActor {
         if may_act {
             state.queue_due(&view.state);
             state.sweep(&view.state).await;
+            state.compare_disks(&view.state).await;
             state.remove_files(&view.state).await;
             state.copy_volumes(&view.state).await;
             state.dispatch(&me, &view.state).await;
@@ -258,7 +274,7 @@ impl HostState {
     /// Starts actions on the instances that need one, up to the `parallel` limit.
     async fn dispatch(&mut self, me: &ActorRef<Wake>, state: &State) {
         let mut state_after_wait = state.clone();
-        while self.running_actions.len() < self.max_parallel {
+        while self.running_actions.len() < self.max_parallel + self.context.long_calls.count() {
             let Some(id) = self.ready.pop() else { break };
             if self.running_actions.contains_key(&id) {
                 continue;

@@ -202,6 +202,8 @@ impl Session {
     ) -> Result<(String, v1::Operation)> {
         /// Extra time after the timeout, for the last response.
         const GRACE: Duration = Duration::from_secs(2);
+        /// The beginnings of messages about storage that may need an admin.
+        const STORAGE_WAITS: [&str; 3] = ["store ", "pool ", "its disks cannot "];
         let started = std::time::Instant::now();
         let bar = ProgressBar::new_spinner();
         bar.enable_steady_tick(Duration::from_millis(100));
@@ -213,8 +215,10 @@ impl Session {
         let mut must_explain = bar.is_hidden() && !self.output.is_structured();
         let ended = self.client.wait(operation, self.timeout, |current| {
             bar.set_message(format!("{object}: {}{others}", progress_text(current)));
-            let is_retried = current.status == "running" && current.message.starts_with("store ");
-            if (waits_for_host(current) || is_retried) && std::mem::take(&mut must_explain) {
+            let is_delayed = current.status == "running"
+                && (STORAGE_WAITS.iter().any(|start| current.message.starts_with(start))
+                    || waits_on_host(current));
+            if (waits_for_host(current) || is_delayed) && std::mem::take(&mut must_explain) {
                 eprintln!("{object} waits: {}", plain(&current.message));
             }
             last = current.clone();
@@ -301,6 +305,13 @@ fn status_text(last: &v1::Operation) -> &str {
 /// Whether an operation waits for a host that can take its VM. Its message says why none can.
 fn waits_for_host(operation: &v1::Operation) -> bool {
     operation.status == "queued" && !operation.ready && !operation.message.is_empty()
+}
+
+/// Whether an operation is at a step that only has a message if it is delayed, as by an image or by disks.
+fn waits_on_host(operation: &v1::Operation) -> bool {
+    matches!(operation.step.as_str(), "prepare" | "reconfigure")
+        && operation.failures == 0
+        && !operation.message.is_empty()
 }
 
 /// Returns the error for an expired timeout. An operation that waits for a host counts as stuck.

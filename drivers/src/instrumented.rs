@@ -11,12 +11,13 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, DiskFiles, DiskId, Layer},
+    disk::{CopyTask, DiskFiles, DiskId, DiskOwner, Layer},
     host::{Capability, DiskUsage},
     id::{DiskKeyId, PoolId, VmId, VolumeId},
-    instance::MigrationEndpoint,
+    instance::{Awaited, MigrationEndpoint},
     name::Name,
     operation::Progress,
+    orphan::FoundCopy,
     replica::Transfer,
     vm::{BridgeName, Cpus},
 };
@@ -25,8 +26,9 @@ use tokio::sync::broadcast;
 
 use crate::{
     Adoptable, Backup, Blocks, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
-    LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Part, Pause,
-    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete, Usage,
+    LaunchSpec, ListedCopy, Listing, Market, Migration, Observation, Orphan, OutgoingMigration,
+    Owner, Part, Pause, Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles,
+    Transfers, Undelete, Usage,
     device::Device,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     health::{CheckResult, HealthCheck},
@@ -117,6 +119,7 @@ instrument! {
     Driver, |driver| driver;
     call inventory() -> Inventory;
     call observe(vm: VmId) -> Observation;
+    call awaited(vm: VmId) -> Option<Awaited>;
     call observe_all() -> HostObservation;
     traced_call prepare(launch: &LaunchSpec) -> ();
     traced_call start(launch: &LaunchSpec) -> ();
@@ -179,6 +182,10 @@ instrument! {
 
         fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
             self.driver.transfers().map(|_| self as &dyn Transfers)
+        }
+
+        fn listing(&self) -> Result<&dyn Listing, DriverError> {
+            self.driver.listing().map(|_| self as &dyn Listing)
         }
 
         fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
@@ -245,6 +252,13 @@ instrument! {
     Backup, |driver| driver.backup()?;
     traced_call snapshot_files(launch: &LaunchSpec, snapshot: Layer, since: Option<Layer>) -> SnapshotFiles;
     traced_call restore_files(launch: &LaunchSpec, disks: &[DiskId]) -> RestoreFiles;
+}
+
+instrument! {
+    Listing, |driver| driver.listing()?;
+    call list_copies(pool: Option<&(Name, PoolId)>) -> Vec<ListedCopy>;
+    call inspect_copy(copy: &ListedCopy) -> FoundCopy;
+    traced_call assign_copy(copy: &ListedCopy, owner: DiskOwner) -> ();
 }
 
 instrument! {

@@ -14,6 +14,7 @@ mod error;
 mod guard;
 mod instrumented;
 mod launch_spec;
+mod listing;
 mod migration;
 mod observation;
 mod transfer;
@@ -40,7 +41,8 @@ pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
 pub use launch_spec::{Connection, Hardware, LaunchSpec, RoutedNic};
-pub use migration::{Migration, OutgoingMigration};
+pub use listing::{ListedCopy, Listing};
+pub use migration::{Migration, OutgoingMigration, QEMU_WITHOUT_LOST_WRITES};
 pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
 };
@@ -59,6 +61,7 @@ use domain::{
     Fence,
     host::{Capability, DiskUsage},
     id::{DiskKeyId, PoolId, VmId},
+    instance::Awaited,
     name::Name,
     vm::{BridgeName, Cpus},
 };
@@ -87,6 +90,11 @@ pub trait Driver: Send + Sync + 'static {
     /// This is checked after the guest exists and before its first instruction, so a guard whose deadline passes in
     /// between ends the guest.
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
+
+    /// Returns the work that an unfinished call for the VM waits for, if that is known. It does not wait for that call.
+    async fn awaited(&self, _vm: VmId) -> Result<Option<Awaited>, DriverError> {
+        Ok(None)
+    }
 
     /// Asks the guest to shut down and returns at once. The guest may ignore the request, so repeat it.
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
@@ -233,6 +241,11 @@ pub trait Driver: Send + Sync + 'static {
         Err(unsupported(Capability::Undelete))
     }
 
+    /// Returns the interface for listing disks, or an error if the driver lacks it.
+    fn listing(&self) -> Result<&dyn Listing, DriverError> {
+        Err(unsupported(Capability::ListDisks))
+    }
+
     /// Returns the interface for SSH, commands and files in guests, or an error if the driver lacks it.
     fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
         Err(unsupported(Capability::GuestAccess))
@@ -281,6 +294,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),
             Capability::GuestAccess => self.guest_access().is_err(),
             Capability::Encryption => self.encryption().is_err(),
+            Capability::ListDisks => self.listing().is_err(),
             Capability::Networks => !self.has_networks(),
             Capability::Hardware => !self.has_new_hardware(),
             // These depend on the host's software, not on the driver.

@@ -63,3 +63,6 @@ pub struct OutgoingMigration {
     /// The keys of the encrypted disks. They reach a driver in another process as [`Encryption`](crate::Encryption) says.
     pub keys: Vec<domain::id::DiskKeyId>,
 }
+
+/// The first major version of QEMU that sees all writes of an emulated guest during a migration: its commit 03bfc2188f.
+pub const QEMU_WITHOUT_LOST_WRITES: u32 = 9;

@@ -11,11 +11,13 @@ mod foreign;
 mod guard;
 mod guest_access;
 mod link;
+mod listing;
 mod load;
 mod migration;
 mod random;
 mod reconfigure;
 mod record;
+mod slow_disks;
 mod storage;
 mod stream;
 mod transfer;
@@ -28,6 +30,7 @@ pub use link::{ByteStream, PeerConnector, receive_guest};
 pub use record::{
     DiskRole, Execution, Record, StateDirectories, StoredDisks, lose_power, records, stored_disks,
 };
+pub use slow_disks::DiskSpeed;
 pub use workload::{Rates, Workload};
 
 use std::{
@@ -47,7 +50,7 @@ use domain::{
 };
 use newtype_uuid::GenericUuid;
 use parking_lot::{Mutex, MutexGuard};
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, sync::watch};
 
 use crate::{DriverError, ErrorKind};
 use guard::GuardLease;
@@ -90,6 +93,8 @@ pub struct Options {
     pub devices: crate::device::Offers,
     /// The workload of guests whose user data set no load. Without one they keep one CPU busy.
     pub default_workload: Option<Workload>,
+    /// The speed of its disks, which a test can change. `None`: they are fast.
+    pub disk_speed: Option<watch::Receiver<DiskSpeed>>,
 }
 
 /// Latency range of a slow call, milliseconds.
@@ -113,6 +118,7 @@ impl Default for Options {
             has_networks: false,
             devices: BTreeMap::new(),
             default_workload: None,
+            disk_speed: None,
         }
     }
 }
@@ -246,6 +252,8 @@ impl Simulator {
         fence: Fence,
         effect: impl FnOnce(&mut HostState) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
+        self.wait_for_disks(call).await;
+
         let latency = Duration::from_millis(self.latency_ms());
         let fault = self.faults().take(call).or_else(|| self.random_fault());
         let shared = self.shared.clone();

@@ -9,6 +9,7 @@ use domain::{
     backup::BackupCommand,
     envelope::Command,
     id::{OperationId, VmId},
+    instance::Awaited,
     limit,
     name::Name,
     operation::Progress,
@@ -81,6 +82,10 @@ impl Tracker {
             }
             is_new
         });
+    }
+
+    pub(super) fn show_wait(&self, awaited: &Awaited) {
+        self.show_error(&awaited.to_string());
     }
 
     fn show_error(&self, message: &str) {

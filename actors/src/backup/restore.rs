@@ -23,7 +23,7 @@ use crate::{
     context::LocalHost,
     disk,
     files::IncomingFile,
-    host::{launch_spec, with_timeout},
+    host::{launch_spec, while_advancing},
 };
 
 fn find_task(state: &State, host: &LocalHost, operation: OperationId) -> Option<RestoreTask> {
@@ -50,7 +50,9 @@ pub(super) async fn restore(
     launch.image_paths = context.images.paths(&launch.image).unwrap_or_default();
 
     let wanted: Vec<_> = restore.disks.keys().copied().collect();
-    let targets = with_timeout(host.driver.backup()?.restore_files(&launch, &wanted)).await;
+    let call = host.driver.backup()?.restore_files(&launch, &wanted);
+    let targets =
+        while_advancing(&*host.driver, vm, call, |awaited| tracker.show_wait(awaited)).await;
     let targets = targets.map_err(|error| context.driver_setback(state, vm, error))?;
     let disks = disk_files(state, host.id, restore.disks.clone(), targets.disks)?;
     // A VM to which the disks are only attached keeps its own firmware.

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     backup_program::permanent,
     context::LocalHost,
-    host::{launch_spec, with_timeout},
+    host::{launch_spec, while_advancing},
 };
 
 /// Makes one attempt, and returns its report.
@@ -36,8 +36,9 @@ pub(super) async fn upload(
     launch.image_paths = context.images.paths(&launch.image).unwrap_or_default();
 
     let since = parent.map(|(_, layer)| layer);
+    let call = host.driver.backup()?.snapshot_files(&launch, manifest.layer, since);
     let snapshot =
-        with_timeout(host.driver.backup()?.snapshot_files(&launch, manifest.layer, since));
+        while_advancing(&*host.driver, launch.vm, call, |awaited| tracker.show_wait(awaited));
     let snapshot =
         snapshot.await.map_err(|error| context.driver_setback(state, launch.vm, error))?;
     let wanted = manifest.disks().into_keys().map(|disk| (disk, disk));

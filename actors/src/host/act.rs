@@ -5,14 +5,14 @@ use drivers::{DriverError, ErrorKind, ReleaseRequest};
 
 use super::{
     host_guard,
-    instance::{InstanceTask, ReportDetails, with_timeout},
+    instance::{InstanceTask, ReportDetails},
 };
 
 /// The reason recorded for disks that are orphaned by a failover.
 const FAILOVER_REASON: &str = "the VM was started elsewhere when this host was lost";
 
 impl InstanceTask {
-    /// Calls the driver for the action.
+    /// Calls the driver for the action. The caller limits the time.
     pub(super) async fn call_driver(&self) -> Result<ReportDetails, DriverError> {
         let (vm, fence, driver) = (self.row.vm, self.row.fence, self.driver());
         let Some(action) = self.action else { return Ok(ReportDetails::default()) };
@@ -21,58 +21,54 @@ impl InstanceTask {
         {
             host_guard::await_vm_deadline(&self.context.host, vm).await?;
         }
-        let call = async {
-            let mut details = ReportDetails::default();
-            match action {
-                Action::Idle
-                | Action::Wait(_)
-                | Action::Observe
-                | Action::FetchImage
-                | Action::Send
-                | Action::Validate => {}
-                Action::Prepare => driver.prepare(&self.launch_spec).await?,
-                Action::Start => driver.start(&self.launch_spec).await?,
-                Action::Shutdown { .. } => driver.shutdown(vm, fence).await?,
-                Action::Kill => driver.kill(vm, fence).await?,
-                Action::Reboot => match driver.market().filter(|_| !self.is_hard_reset) {
-                    Some(market) => market.reboot_gracefully(vm, fence).await?,
-                    None => driver.reboot(vm, fence).await?,
-                },
-                Action::Pause => driver.pausing()?.pause(vm, fence).await?,
-                Action::Reconfigure => {
-                    driver.reconfiguring()?.reconfigure(&self.launch_spec).await?
-                }
-                Action::Resume => driver.resume(vm, fence, self.launch_spec.lease_fence).await?,
-                Action::Release => {
-                    driver.release(vm, fence).await?;
-                    self.discard_pool_disks().await?;
-                    details.released = self.vm_is_deleting;
-                }
-                Action::ReleaseRetaining => {
-                    driver.undelete()?.release_retaining(vm, fence).await?;
-                    details.released = self.vm_is_deleting;
-                }
-                Action::ReleaseKeepingDisks => {
-                    let orphan = ReleaseRequest {
-                        vm,
-                        project: self.launch_spec.project.to_string(),
-                        name: self.launch_spec.name.to_string(),
-                        reason: FAILOVER_REASON.to_owned(),
-                    };
-                    driver.release_keep_disks(&orphan, fence).await?;
-                    details.released = self.vm_is_deleting && !self.discards_pool_disks;
-                }
-                Action::Receive => {
-                    details.endpoint = Some(driver.migration()?.receive(&self.launch_spec).await?);
-                }
-                Action::Abort => {
-                    driver.migration()?.abort(vm, fence).await?;
-                    details.send_aborted = true;
-                }
+
+        let mut details = ReportDetails::default();
+        match action {
+            Action::Idle
+            | Action::Wait(_)
+            | Action::Observe
+            | Action::FetchImage
+            | Action::Send
+            | Action::Validate => {}
+            Action::Prepare => driver.prepare(&self.launch_spec).await?,
+            Action::Start => driver.start(&self.launch_spec).await?,
+            Action::Shutdown { .. } => driver.shutdown(vm, fence).await?,
+            Action::Kill => driver.kill(vm, fence).await?,
+            Action::Reboot => match driver.market().filter(|_| !self.is_hard_reset) {
+                Some(market) => market.reboot_gracefully(vm, fence).await?,
+                None => driver.reboot(vm, fence).await?,
+            },
+            Action::Pause => driver.pausing()?.pause(vm, fence).await?,
+            Action::Reconfigure => driver.reconfiguring()?.reconfigure(&self.launch_spec).await?,
+            Action::Resume => driver.resume(vm, fence, self.launch_spec.lease_fence).await?,
+            Action::Release => {
+                driver.release(vm, fence).await?;
+                self.discard_pool_disks().await?;
+                details.released = self.vm_is_deleting;
             }
-            Ok(details)
-        };
-        with_timeout(call).await
+            Action::ReleaseRetaining => {
+                driver.undelete()?.release_retaining(vm, fence).await?;
+                details.released = self.vm_is_deleting;
+            }
+            Action::ReleaseKeepingDisks => {
+                let orphan = ReleaseRequest {
+                    vm,
+                    project: self.launch_spec.project.to_string(),
+                    name: self.launch_spec.name.to_string(),
+                    reason: FAILOVER_REASON.to_owned(),
+                };
+                driver.release_keep_disks(&orphan, fence).await?;
+                details.released = self.vm_is_deleting && !self.discards_pool_disks;
+            }
+            Action::Receive => {
+                details.endpoint = Some(driver.migration()?.receive(&self.launch_spec).await?);
+            }
+            Action::Abort => {
+                driver.migration()?.abort(vm, fence).await?;
+                details.send_aborted = true;
+            }
+        }
+        Ok(details)
     }
 
     /// Removes a deleted VM's disks from their pool, as protocols 4 and 5 expect.

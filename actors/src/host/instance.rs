@@ -12,7 +12,9 @@ use domain::{
     Feature, Revision, State,
     id::VmId,
     image::Image,
-    instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report},
+    instance::{
+        Action, Awaited, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report,
+    },
     limit,
     name::Name,
     operation::{Operation, Progress},
@@ -22,8 +24,9 @@ use domain::{
 use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingMigration};
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
+use tokio::time::Instant;
 
-use super::{LocalHost, launch, launch_spec, network_wait::needs_plan, rented};
+use super::{LocalHost, launch, launch_spec, network_wait::needs_plan, rented, waiting::LongCalls};
 use crate::{
     context::{AuthFailures, DiskAgents},
     files::ImageFiles,
@@ -39,9 +42,11 @@ pub(super) const PENDING: &str = "pending";
 /// Exit reason: the action failed, and the failure has already been reported.
 pub(super) const KNOWN_FAILURE: &str = "it failed with the same error as before";
 /// Timeout of a driver call. A call that times out may still have taken effect.
-const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a transient failure is reported.
 const ATTEMPTS: usize = 5;
+/// No attempt begins later than this after the first. A driver forgets the fence of a removed instance after an hour.
+const ATTEMPTS_TIME: Duration = Duration::from_secs(20 * 60);
 
 /// The context that the actors of one host share.
 #[derive(Clone)]
@@ -54,6 +59,7 @@ pub(super) struct HostContext {
     pub(super) provider: Option<Arc<Provider>>,
     pub(super) auth_failures: AuthFailures,
     pub(super) agents: Arc<DiskAgents>,
+    pub(super) long_calls: LongCalls,
 }
 
 /// The fields of a report besides the observation.
@@ -209,10 +215,12 @@ impl InstanceTask {
             .with_max_times(ATTEMPTS - 1)
             .with_jitter()
             .build();
+        let begun = Instant::now();
         loop {
-            let (details, failure) = match self.call_driver().await {
-                Ok(details) => (details, None),
-                Err(error) => (ReportDetails::default(), Some(error)),
+            let (details, failure) = match self.call_with_progress().await {
+                Some(Ok(details)) => (details, None),
+                Some(Err(error)) => (ReportDetails::default(), Some(error)),
+                None => return Ok(()),
             };
             if let Some(error) = &failure {
                 if error.kind == ErrorKind::Fenced {
@@ -229,14 +237,20 @@ impl InstanceTask {
                     .report(seen, Some(reason), ReportDetails { force: true, ..details })
                     .await;
             }
-            let delay = delays.next();
+            let delay = delays.next().filter(|_| begun.elapsed() < ATTEMPTS_TIME);
             match (seen, failure, delay) {
-                // The failure may be transient, or the action may have taken effect anyway.
-                (Ok(seen), Some(error), Some(delay)) if !error.kind.is_permanent() => {
-                    if self.is_progress(&seen) {
-                        return self.report(&seen, None, details).await;
-                    }
+                // The action has taken effect anyway.
+                (Ok(seen), Some(error), _)
+                    if !error.kind.is_permanent() && self.is_progress(&seen) =>
+                {
+                    return self.report(&seen, None, details).await;
+                }
+                (Ok(_), Some(error), Some(delay)) if !error.kind.is_permanent() => {
                     tokio::time::sleep(delay).await;
+                }
+                (Ok(_), Some(error), None) if self.awaits_lock(&error) => {
+                    self.report_wait(Awaited { reason: error.message, ..Awaited::default() }).await;
+                    return Err(KNOWN_FAILURE.to_owned());
                 }
                 (Ok(seen), failure, _) => return self.report(&seen, failure, details).await,
                 (Err(_), _, Some(delay)) => tokio::time::sleep(delay).await,
@@ -245,41 +259,6 @@ impl InstanceTask {
                 }
             }
         }
-    }
-
-    /// Fetches the image's files. That may take long and leave this task stale, so the action is not run afterwards;
-    /// the instance is rechecked instead.
-    async fn fetch_image(&self, image: &Arc<Image>) -> Result<(), String> {
-        let fetched = self.context.images.fetch_missing(&self.context.store, image).await;
-        let Err(error) = fetched else { return Ok(()) };
-        match with_timeout(self.driver().observe(self.row.vm)).await {
-            Ok(seen) => self.report(&seen, Some(error), ReportDetails::default()).await,
-            Err(error) => Err(format!("cannot observe the instance: {error}")),
-        }
-    }
-
-    /// Fetches the image of a pending rebuild. The report that follows lets the rebuild continue.
-    async fn fetch_rebuild_image(&self) -> Result<(), String> {
-        let HostContext { store, images, .. } = &self.context;
-        let awaited =
-            || store.view().state.vms.get(&self.row.vm)?.waiting_rebuild().map(|it| it.image);
-        let image = awaited().and_then(|image| store.view().state.images.get(&image).cloned());
-        let mut failure = None;
-        if let Some(image) = image
-            && let Err(error) = images.fetch_missing(store, &image).await
-        {
-            // A running download must not use up the retries, and no error may mark the instance as failed.
-            let is_running = images.is_fetching(&image);
-            let kind = if is_running { ErrorKind::Locked } else { ErrorKind::Transient };
-            failure = Some(DriverError::new(kind, error.message));
-        }
-        let seen = with_timeout(self.driver().observe(self.row.vm)).await;
-        let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
-        if awaited().is_none() {
-            return Ok(());
-        }
-        let details = ReportDetails { force: failure.is_none(), ..ReportDetails::default() };
-        self.report(&seen, failure, details).await
     }
 
     /// Returns the reason if a guest is still paused after it was resumed.
@@ -334,6 +313,7 @@ impl InstanceTask {
             && is_known_failure
             && !is_release(self.action)
             && !must_report
+            && !self.shows_wait()
             && details == ReportDetails::default()
         {
             // Nothing to report. The desired state remains, and the instance is rechecked.
@@ -375,9 +355,11 @@ impl InstanceTask {
 pub(crate) async fn with_timeout<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, DriverError> {
-    let timed_out =
-        || DriverError::new(ErrorKind::Ambiguous, format!("no answer in {CALL_TIMEOUT:?}"));
     tokio::time::timeout(CALL_TIMEOUT, call).await.unwrap_or_else(|_| Err(timed_out()))
+}
+
+pub(super) fn timed_out() -> DriverError {
+    DriverError::new(ErrorKind::Ambiguous, format!("no answer in {CALL_TIMEOUT:?}"))
 }
 
 pub(super) const NAME: &str = "instance";

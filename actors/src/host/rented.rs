@@ -112,7 +112,7 @@ pub(super) fn operation_if_preempted(
 impl InstanceTask {
     /// Runs the action once, and reports the observed state.
     pub(super) async fn run_at_provider(&self, provider: &Provider) -> Result<(), String> {
-        let done = self.call_driver().await;
+        let done = with_timeout(self.call_driver()).await;
         let may_be_in_flight = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
         let rebooted = done.is_ok() && self.action == Some(Action::Reboot);
         let (details, failure) = match done {

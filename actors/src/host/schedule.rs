@@ -13,7 +13,7 @@ use tokio::{sync::broadcast::error::RecvError, time::Instant};
 use super::{
     BLOCKED_RETRY_DELAY, HostState, MIN_PASS_INTERVAL, NETWORK_POLL_INTERVAL, POLL_INTERVAL,
     PROVIDER_POLL_INTERVAL, RETRY_DELAY, SHUTDOWN_INTERVAL, instance, network_wait::AWAITS_NETWORK,
-    rented::BLOCKED,
+    rented::BLOCKED, waiting::AWAITS_IMAGE,
 };
 use crate::metrics;
 
@@ -89,6 +89,9 @@ impl HostState {
             }
             Some(instance::PENDING) => {
                 self.recheck_at.insert((Instant::now() + PROVIDER_POLL_INTERVAL, instance));
+            }
+            Some(AWAITS_IMAGE) => {
+                self.recheck_at.insert((Instant::now() + POLL_INTERVAL, instance));
             }
             Some(AWAITS_NETWORK) => {
                 self.recheck_at.insert((Instant::now() + NETWORK_POLL_INTERVAL, instance));

@@ -19,6 +19,7 @@ use tokio::time::Instant;
 use super::{
     HostState,
     instance::{InstanceTask, with_timeout},
+    while_advancing,
 };
 use crate::task_set::TaskSet;
 
@@ -164,8 +165,11 @@ impl HostState {
             self.volumes.polled_at.insert(key, Instant::now());
             let driver = host.driver.clone();
             self.volumes.copying.spawn(key, async move {
-                let driver = driver.reconfiguring()?;
-                with_timeout(driver.copy_volume(&job, launch_spec.as_ref())).await
+                let copy = driver.reconfiguring()?.copy_volume(&job, launch_spec.as_ref());
+                match job.vm {
+                    Some(vm) => while_advancing(&*driver, vm, copy, |_| ()).await,
+                    None => with_timeout(copy).await,
+                }
             });
         }
         for ((owner, copy), result) in self.volumes.copying.finished().await {

@@ -99,6 +99,9 @@ impl Copier {
         let Some(there) = there else { return self.offer(round).await };
         let row = state.snapshots_of(vm.id).find(|it| it.layer == checkpoint);
         let Some(row) = row.filter(|it| it.taken && there.is_idle) else {
+            if there.is_advancing {
+                cursor.advanced_at = Some(Instant::now());
+            }
             return Ok(CopyState::Waiting(there.message));
         };
         if there.snapshots.contains(&state.snapshot_id(row)) {

@@ -1,10 +1,11 @@
 //! The messages of a replica's transfer, and their receiver.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Revision, State, codec,
+    Feature, Revision, State, codec,
     id::{HostId, VmId},
+    limit,
     replica::{Transfer, TransferFailure},
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -13,9 +14,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     context::LocalHost,
-    files::ImageFiles,
-    host::{host_guard::host_if_leased, launch_spec, with_timeout},
+    files::{Fetch, ImageFiles},
+    host::{host_guard::host_if_leased, launch_spec, while_advancing},
 };
+
+/// The longest time until a response. A stalled call to the driver ends earlier, and the sender waits longer.
+const RESPONSE_TIME: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX + 15_000);
 
 /// Names the transfer of a chunk.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -38,6 +42,14 @@ pub(crate) fn interrupted(error: impl std::fmt::Display) -> Failure {
     (TransferFailure::Interrupted, error.to_string())
 }
 
+/// Makes the sender ask again later. A node of an older release knows only interruptions.
+fn waiting(state: &State, reason: &str) -> Failure {
+    match state.has(Feature::Waits) {
+        true => (TransferFailure::Waiting, reason.to_owned()),
+        false => interrupted(reason),
+    }
+}
+
 /// Returns the VM's launch spec, after fetching its image. A failover then does not wait for the image.
 pub(crate) async fn launch_with_image(
     store: &Store,
@@ -47,7 +59,12 @@ pub(crate) async fn launch_with_image(
 ) -> Result<LaunchSpec, Failure> {
     let launch = state.instance_of(vm).and_then(|instance| launch_spec(state, instance));
     let mut launch = launch.ok_or_else(|| interrupted("the VM has no host"))?;
-    images.fetch_missing(store, &launch.image).await.map_err(|error| interrupted(error.message))?;
+
+    match images.fetch_missing(store, &launch.image, Some(vm)).await {
+        Ok(Fetch::Complete) => {}
+        Ok(Fetch::Waiting(awaited)) => return Err(waiting(state, &awaited.reason)),
+        Err(error) => return Err(interrupted(error.message)),
+    }
     launch.image_paths = images.paths(&launch.image).unwrap_or_default();
     Ok(launch)
 }
@@ -81,7 +98,12 @@ pub(super) async fn write(
     let write = async {
         host.driver.transfers()?.write_changes(&launch, transfer, chunk.data.to_vec()).await
     };
-    with_timeout(write).await.map_err(|DriverError { kind, message }| {
+    let write = while_advancing(&*host.driver, vm, write, |_| ());
+    let Ok(written) = tokio::time::timeout(RESPONSE_TIME, write).await else {
+        return Err(waiting(state, "the replica's disks are being written"));
+    };
+
+    written.map_err(|DriverError { kind, message }| {
         let cause = if kind == ErrorKind::Capacity {
             TransferFailure::ReceiverFull
         } else if kind == ErrorKind::NotFound {

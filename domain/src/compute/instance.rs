@@ -41,6 +41,7 @@ mod report;
 mod report_effects;
 mod stray;
 mod unprepared;
+mod waiting;
 
 pub use address::AddressReport;
 pub use command::InstanceCommand;
@@ -57,6 +58,8 @@ pub use report::{EndReason, Failure, Liveness, ObservedState, Report};
 pub(crate) use report_effects::{ReportSummary, reported};
 pub use stray::{StrayAction, StrayReport};
 pub(crate) use unprepared::withdraw_unprepared;
+pub(crate) use waiting::end_obsolete_wait;
+pub use waiting::{Awaited, Waiting};
 
 use std::{net::IpAddr, sync::Arc};
 
@@ -252,6 +255,9 @@ pub struct Instance {
     /// Whether its next start boots from the CD in the first drive. Since protocol 7.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub boots_from_cdrom: bool,
+    /// Set while its next action waits for an image, for disks or for a lock. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Arc<Waiting>>,
     /// The entry that changed it last.
     pub revision: Revision,
 }

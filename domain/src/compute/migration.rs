@@ -303,6 +303,19 @@ fn update_migration(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migrat
     draft.put(Operation { migration: Some(Box::new(migration)), ..operation });
 }
 
+/// The deadline that leaves the copy all its time. `None` unless the target of the VM's migration is being prepared.
+pub(crate) fn deadline_before_copy(draft: &Draft, vm: VmId) -> Option<u64> {
+    let state = draft.state();
+    let (operation, migration) = state.migration_of(vm)?;
+    if operation.status != Status::Running || migration.step != Step::Prepare {
+        return None;
+    }
+
+    let source = state.instance_of(vm)?;
+    let volumes_mib = state.migration_capacity(source).disk_mib - source.allocated.disk_mib;
+    Some(deadline_ms(draft, state.vms.get(&vm)?, volumes_mib, &migration.options))
+}
+
 /// The deadline of a migration that begins now: lease time (the cluster's clock), milliseconds.
 fn deadline_ms(draft: &Draft, vm: &Vm, volumes_mib: u64, options: &MigrationOptions) -> u64 {
     let state = draft.state();

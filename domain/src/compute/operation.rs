@@ -38,7 +38,7 @@ pub(crate) use job::{extend_deadline, job_done, job_failed, job_progress, open_j
 pub use kind::{Kind, KindDefinition};
 pub(crate) use lifecycle::{
     end, expire, guest_ended, reconcile, record_failure, record_notification, release_vm,
-    vm_deleted,
+    restart_deadline, vm_deleted,
 };
 pub use migration::{
     CopyOverrides, CopyPolicy, Migration, MigrationOptions, OnNoResponse, Progress, Step,

@@ -122,4 +122,5 @@ fn reconcile_vm(draft: &mut Draft, id: VmId) {
         vm_group::reconcile_member(draft, id);
     }
     operation::reconcile(draft, id);
+    crate::instance::end_obsolete_wait(draft, id);
 }

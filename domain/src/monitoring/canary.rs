@@ -194,7 +194,7 @@ fn next_step(state: &State, host: HostId) -> Option<CanaryStep> {
         (_, None) if is_waiting => Some(CanaryStep::GiveUp),
         (_, None) => Some(CanaryStep::Fail("its guest does not run".to_owned())),
         (_, Some(_)) if took_ms <= limit::CANARY_TIMEOUT_MS => None,
-        (_, Some(_)) if is_waiting => Some(CanaryStep::GiveUp),
+        (_, Some(_)) if is_waiting || state.is_advancing(vm.id) => Some(CanaryStep::GiveUp),
         (_, Some(_)) => Some(CanaryStep::Fail(timeout_message("did not run"))),
     }
 }

@@ -103,7 +103,8 @@ impl State {
                 let reason = format!("it starts when cluster {site} responds");
                 return Some(Wait { reason, remedy: Remedy::ConfirmStandby(vm.project.clone()) });
             }
-            let failure = self.instance_of(vm.id)?.failure.as_deref();
+            let awaited = self.awaited(vm.id).map(|awaited| awaited.reason.as_str());
+            let failure = awaited.or(self.instance_of(vm.id)?.failure.as_deref());
             if self.needs_site_lease(vm) && failure.is_some_and(|it| it.contains(NO_SITE_LEASE)) {
                 let remedy = self.lease_remedy(self.standbys.get(&vm.project)?)?;
                 return Some(Wait { reason: NO_SITE_LEASE.to_owned(), remedy });

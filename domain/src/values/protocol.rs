@@ -274,8 +274,16 @@ features! {
         Upkeep,
     }
     8 => {
+        /// Deleted VMs and volumes outlive their project, and yield only to a real lack of space. Groups keep theirs too.
+        LastingUndelete,
+        /// Hosts report whether their hypervisor can lose writes in a live migration.
+        LostWrites,
+        /// Hosts list their disks after a restore, and orphans can become VMs and volumes.
+        Orphans,
         /// A VM can be pinned to its host, and unpinned.
         PinChanges,
+        /// A full pool has an alert rule, and a deletion records why a pool's disks cannot be removed.
+        PoolProblems,
         /// Regions can be added to a provider, and removed from it.
         RegionChanges,
         /// An image that is in use can be retired, and is deleted with its last user.
@@ -284,6 +292,8 @@ features! {
         VolumeRenames,
         /// Deleted volumes are kept for a day.
         VolumeUndelete,
+        /// Hosts report waits apart from failures, and progress restarts deadlines.
+        Waits,
     }
 }
 

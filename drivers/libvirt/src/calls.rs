@@ -22,12 +22,14 @@ use crate::{
 };
 
 /// Classes of calls. Each has its own concurrency limit.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CallKind {
     /// Uses only libvirt's state and files, without contacting QEMU.
     Read,
     /// Changes an instance.
     Change,
+    /// Changes disks on the host. That can take hours, which must not delay the stop of another guest.
+    ChangeOnHost,
     /// Changes disks in the pool at this position. Calls that hang on one pool leave the permits of all others.
     ChangeInPool(usize),
     /// Queries QEMU or the guest.
@@ -43,7 +45,7 @@ impl CallKind {
     const fn limit(self) -> usize {
         match self {
             CallKind::Read => 8,
-            CallKind::Change => 16,
+            CallKind::Change | CallKind::ChangeOnHost => 16,
             CallKind::ChangeInPool(_) => 8,
             CallKind::Query => 3,
             CallKind::Agent => 3,
@@ -56,6 +58,7 @@ impl CallKind {
 pub(crate) struct CallLimits {
     read: Arc<Semaphore>,
     change: Arc<Semaphore>,
+    on_host: Arc<Semaphore>,
     pools: Vec<Arc<Semaphore>>,
     query: Arc<Semaphore>,
     agent: Arc<Semaphore>,
@@ -68,6 +71,7 @@ impl CallLimits {
         CallLimits {
             read: limit(CallKind::Read),
             change: limit(CallKind::Change),
+            on_host: limit(CallKind::ChangeOnHost),
             pools: (0..pools).map(CallKind::ChangeInPool).map(limit).collect(),
             query: limit(CallKind::Query),
             agent: limit(CallKind::Agent),
@@ -80,6 +84,7 @@ impl CallLimits {
         let kinds = [
             CallKind::Read,
             CallKind::Change,
+            CallKind::ChangeOnHost,
             CallKind::Query,
             CallKind::Agent,
             CallKind::Transfer,
@@ -95,6 +100,7 @@ impl CallLimits {
         let limit = match kind {
             CallKind::Read => &self.read,
             CallKind::Change => &self.change,
+            CallKind::ChangeOnHost => &self.on_host,
             CallKind::ChangeInPool(position) => &self.pools[position],
             CallKind::Query => &self.query,
             CallKind::Agent => &self.agent,
@@ -112,11 +118,17 @@ impl LibvirtHost {
         lock: Option<InstanceLock>,
         call: impl FnOnce(&CallContext) -> Result<T, DriverError> + Send + 'static,
     ) -> Result<T, DriverError> {
+        // List the call before it waits for its permit, which a long copy may hold.
+        let progress = lock.as_deref().map(|vm| self.host.open_calls.add(*vm, kind));
         let permit = self.host.limits.semaphore(kind).acquire_owned().await;
         let permit = permit.map_err(|error| unreachable(&error))?;
+
         let host = self.host.clone();
         let done = tokio::task::spawn_blocking(move || {
             let _guards = (lock, permit);
+            if let Some(progress) = &progress {
+                progress.begin();
+            }
             call(&CallContext::new(host))
         });
         done.await.unwrap_or_else(|error| {
@@ -163,7 +175,7 @@ impl LibvirtHost {
         let positions = pools.into_iter().filter_map(|name| self.host.pools.position(name));
         let busiest =
             positions.min_by_key(|position| self.host.limits.pools[*position].available_permits());
-        busiest.map_or(CallKind::Change, CallKind::ChangeInPool)
+        busiest.map_or(CallKind::ChangeOnHost, CallKind::ChangeInPool)
     }
 
     /// Like `with_lock`, for a call that ends the guest. A call to a hung QEMU may hold the lock forever, so QEMU is

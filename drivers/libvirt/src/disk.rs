@@ -14,6 +14,7 @@ mod freeze;
 mod hold;
 pub(crate) mod in_use;
 pub(crate) mod layer;
+mod listing;
 mod merge;
 pub(crate) mod mirror;
 pub(crate) mod paused_snapshot;
@@ -144,7 +145,7 @@ pub(crate) fn run_command(command: Command) -> Result<(), DriverError> {
 }
 
 fn run_within(mut command: Command, timeout: std::time::Duration) -> Result<(), DriverError> {
-    let output = plumbing::run(&mut command, timeout).map_err(io("qemu-img"))?;
+    let output = crate::progress::run(&mut command, timeout).map_err(io("qemu-img"))?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
         return Err(DriverError::new(ErrorKind::Transient, format!("qemu-img: {stderr}")));

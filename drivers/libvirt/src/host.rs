@@ -13,6 +13,7 @@ use domain::{
     Fence,
     host::{Capability, DiskUsage},
     id::{PoolId, VmId},
+    instance::Awaited,
     name::Name,
     vm::{BridgeName, Cpus},
 };
@@ -47,6 +48,7 @@ use crate::{
     },
     migration::MigrationJob,
     network::{bridges, taps::NetProcess},
+    progress::OpenCalls,
     record::{IdleRecords, Records},
     store::pools::Pools,
     transfer::OpenTransfers,
@@ -78,6 +80,7 @@ pub(crate) struct Host {
     pub(crate) idle_records: Mutex<IdleRecords>,
     pub(crate) instances_dir: PathBuf,
     pub(crate) limits: CallLimits,
+    pub(crate) open_calls: OpenCalls,
     /// Serialises the changes to each instance.
     pub(crate) locks: InstanceLocks,
     /// Serialises the queries to each QEMU.
@@ -123,6 +126,7 @@ impl LibvirtHost {
             idle_records: Mutex::default(),
             instances_dir: instances.canonicalize()?,
             limits: CallLimits::new(options.pools.len()),
+            open_calls: OpenCalls::default(),
             locks: InstanceLocks::default(),
             query_locks: InstanceLocks::default(),
             agent_locks: InstanceLocks::default(),
@@ -195,6 +199,10 @@ impl Driver for LibvirtHost {
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         self.with_disks(launch, CallContext::start).await
+    }
+
+    async fn awaited(&self, vm: VmId) -> Result<Option<Awaited>, DriverError> {
+        Ok(self.host.open_calls.awaited(vm))
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -377,6 +385,10 @@ impl Driver for LibvirtHost {
         Ok(self)
     }
 
+    fn listing(&self) -> Result<&dyn drivers::Listing, DriverError> {
+        Ok(self)
+    }
+
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
     }
@@ -386,12 +398,27 @@ impl Guard<'_> {
     /// Asks the guard whether a guest may run under this host lease. Call it while the guest exists and is paused, so
     /// that the guard can find and kill it if the lease expires.
     pub(crate) fn check_guard_allows(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
+        self.ask(id, lease)
+            .map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
+    }
+
+    /// Like `check_guard_allows`, for a VM whose guest may not exist yet.
+    pub(crate) fn check_lease_holds(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
+        match self.ask(id, lease) {
+            Err(guard::Error::Refused(reason)) if reason == guard::NO_GUEST => Ok(()),
+            answer => {
+                answer.map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
+            }
+        }
+    }
+
+    fn ask(&self, id: VmId, lease: Fence) -> Result<(), guard::Error> {
         let Some(guard_socket) = &self.guard_socket else { return Ok(()) };
         if guard::InjectedBug::IgnoresFence.is_active() {
             return Ok(());
         }
-        let result =
-            guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
-        result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
+
+        guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()))
+            .map(drop)
     }
 }

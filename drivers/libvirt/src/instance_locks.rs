@@ -6,11 +6,11 @@ use domain::id::VmId;
 use parking_lot::Mutex;
 
 /// A held instance lock. A call keeps it until it ends, even if its caller has stopped waiting.
-pub(crate) type InstanceLock = tokio::sync::OwnedMutexGuard<()>;
+pub(crate) type InstanceLock = tokio::sync::OwnedMutexGuard<VmId>;
 
 /// The locks that are held or waited for.
 #[derive(Default)]
-pub(crate) struct InstanceLocks(Mutex<HashMap<VmId, Arc<tokio::sync::Mutex<()>>>>);
+pub(crate) struct InstanceLocks(Mutex<HashMap<VmId, Arc<tokio::sync::Mutex<VmId>>>>);
 
 impl InstanceLocks {
     /// Waits for an instance's lock. Dropping the future gives up the wait.
@@ -28,11 +28,11 @@ impl InstanceLocks {
         self.mutex(id).try_lock_owned().ok()
     }
 
-    fn mutex(&self, id: VmId) -> Arc<tokio::sync::Mutex<()>> {
+    fn mutex(&self, id: VmId) -> Arc<tokio::sync::Mutex<VmId>> {
         let mut locks = self.0.lock();
         // Drop locks that are neither held nor waited for.
         locks.retain(|_, held| Arc::strong_count(held) > 1);
-        locks.entry(id).or_default().clone()
+        locks.entry(id).or_insert_with(|| Arc::new(id.into())).clone()
     }
 }
 

@@ -12,6 +12,7 @@ use domain::{
     Fence,
     host::{Capability, DiskUsage},
     id::{DiskKeyId, PoolId, VmId},
+    instance::Awaited,
     limit::ADDRESSES_MAX,
     name::Name,
     vm::{BridgeName, Cpus},
@@ -114,8 +115,9 @@ macro_rules! call {
     };
 }
 
-// Declared here, because it uses `call!`.
+// Declared here, because they use `call!`.
 mod capabilities;
+mod listing;
 
 impl RemoteDriver {
     /// Sends the keys that a call with `launch` needs, and encodes it.
@@ -159,6 +161,17 @@ impl Driver for RemoteDriver {
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.start(self.order(launch).await?)).map(drop)
+    }
+
+    async fn awaited(&self, vm: VmId) -> Result<Option<Awaited>, DriverError> {
+        match self.client.clone().get_awaited(pb::AwaitedRequest { vm: vm.to_string() }).await {
+            Ok(response) => {
+                let pb::Awaited { reason, done_bytes, total_bytes } = response.into_inner();
+                Ok((!reason.is_empty()).then_some(Awaited { reason, done_bytes, total_bytes }))
+            }
+            Err(status) if status.code() == tonic::Code::Unimplemented => Ok(None),
+            Err(status) => Err(from_status(&status)),
+        }
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -334,6 +347,10 @@ impl Driver for RemoteDriver {
     }
 
     fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
+        Ok(self)
+    }
+
+    fn listing(&self) -> Result<&dyn crate::Listing, DriverError> {
         Ok(self)
     }
 

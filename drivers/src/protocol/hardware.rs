@@ -13,16 +13,17 @@ fn non_empty(text: String) -> Option<String> {
 }
 
 pub(super) fn write_cpus(cpus: Cpus) -> pb::Cpus {
-    let Cpus { own, models, features, vcpus_max, overhead_mib, machine_types } = cpus;
+    let Cpus { own, models, features, vcpus_max, overhead_mib, machine_types, loses_writes } = cpus;
     let [models, features, machine_types] = [models, features, machine_types].map(Vec::from_iter);
-    pb::Cpus { own, models, features, vcpus_max, overhead_mib, machine_types }
+    pb::Cpus { own, models, features, vcpus_max, overhead_mib, machine_types, loses_writes }
 }
 
 pub(super) fn read_cpus(cpus: pb::Cpus) -> Cpus {
-    let pb::Cpus { own, models, features, vcpus_max, overhead_mib, machine_types } = cpus;
+    let pb::Cpus { own, models, features, vcpus_max, overhead_mib, machine_types, loses_writes } =
+        cpus;
     let [models, features, machine_types] =
         [models, features, machine_types].map(FromIterator::from_iter);
-    Cpus { own, models, features, vcpus_max, overhead_mib, machine_types }
+    Cpus { own, models, features, vcpus_max, overhead_mib, machine_types, loses_writes }
 }
 
 pub(super) fn write_hardware(hardware: &Hardware) -> Option<pb::Hardware> {

@@ -2,7 +2,7 @@
 
 use std::{pin::Pin, sync::Arc};
 
-use domain::{Fence, disk::Layer, id::VmId};
+use domain::{Fence, disk::Layer, id::VmId, instance::Awaited};
 use futures_util::{Stream, StreamExt};
 use proto::driver::{self as pb, driver_server::Driver as Service};
 use tokio_stream::wrappers::BroadcastStream;
@@ -15,6 +15,7 @@ use super::{
     guest_access::write_ssh_socket,
     hardware::{write_cpus, write_devices},
     host::{write_bridges, write_inventory, write_usage},
+    listing::{read_listed, read_pool, write_inspected, write_listed},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
     transfer::{read_transfer, serve_read, serve_stream, serve_write},
@@ -86,6 +87,12 @@ impl Service for DriverService {
 
     async fn start(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
         done(self.0.start(&read_launch(request.get_ref())?).await)
+    }
+
+    async fn get_awaited(&self, request: Request<pb::AwaitedRequest>) -> Reply<pb::Awaited> {
+        let awaited = self.0.awaited(parse_vm(&request.get_ref().vm)?).await?;
+        let Awaited { reason, done_bytes, total_bytes } = awaited.unwrap_or_default();
+        Ok(Response::new(pb::Awaited { reason, done_bytes, total_bytes }))
     }
 
     async fn receive(&self, request: Request<pb::Order>) -> Reply<pb::Landing> {
@@ -166,6 +173,27 @@ impl Service for DriverService {
 
     async fn delete_orphan(&self, request: Request<pb::DeleteOrphanRequest>) -> Reply<pb::Done> {
         done(self.0.delete_orphan(&request.get_ref().id).await)
+    }
+
+    async fn list_copies(
+        &self,
+        request: Request<pb::ListCopiesRequest>,
+    ) -> Reply<pb::ListedCopies> {
+        let pool = read_pool(request.get_ref())?;
+        let copies = self.0.listing()?.list_copies(pool.as_ref()).await?;
+        Ok(Response::new(pb::ListedCopies { copies: copies.iter().map(write_listed).collect() }))
+    }
+
+    async fn inspect_copy(&self, request: Request<pb::ListedCopy>) -> Reply<pb::InspectedCopy> {
+        let copy = read_listed(request.into_inner())?;
+        Ok(Response::new(write_inspected(&self.0.listing()?.inspect_copy(&copy).await?)))
+    }
+
+    async fn assign_copy(&self, request: Request<pb::AssignCopyRequest>) -> Reply<pb::Done> {
+        let pb::AssignCopyRequest { from, to } = request.into_inner();
+        let copy = read_listed(from.unwrap_or_default())?;
+        let owner = read_files(&to.unwrap_or_default())?.owner;
+        done(self.0.listing()?.assign_copy(&copy, owner).await)
     }
 
     async fn own(&self, request: Request<pb::Owner>) -> Reply<pb::Done> {

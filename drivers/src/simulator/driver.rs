@@ -11,7 +11,7 @@ use domain::{
     disk::Layer,
     host::DiskUsage,
     id::{PoolId, VmId},
-    instance::{EndReason, ObservedState},
+    instance::{Awaited, EndReason, ObservedState},
     name::Name,
     vm::Cpus,
 };
@@ -127,6 +127,10 @@ impl Driver for Simulator {
             Ok(())
         })
         .await
+    }
+
+    async fn awaited(&self, _: VmId) -> Result<Option<Awaited>, DriverError> {
+        Ok(self.awaited_disks())
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -348,6 +352,10 @@ impl Driver for Simulator {
     }
 
     fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
+        Ok(self)
+    }
+
+    fn listing(&self) -> Result<&dyn crate::Listing, DriverError> {
         Ok(self)
     }
 

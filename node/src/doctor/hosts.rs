@@ -5,6 +5,8 @@ use std::{
     fs::OpenOptions,
     os::unix::{fs::PermissionsExt, net::UnixStream},
     path::Path,
+    process::Command,
+    time::Duration,
 };
 
 use cli::Finding;
@@ -29,6 +31,10 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
     let is_libvirt = host.driver.get_ref() == "libvirt";
     if is_libvirt && host.virt_type == VirtType::Kvm {
         findings.push(check_kvm(&check("kvm")));
+    }
+    if is_libvirt && host.virt_type == VirtType::Qemu {
+        findings
+            .extend(qemu_version().and_then(|text| check_emulation(&check("emulation"), &text)));
     }
     if is_libvirt || host.guard.is_some() {
         findings.push(check_guard(&check("guard"), name, host.guard.as_deref()));
@@ -107,6 +113,29 @@ pub(super) fn check_program(check: &str, path: &Path, field: &str) -> Finding {
     }
     let remedy = format!("install it, or set {field} to its path");
     Finding::bad(check, format!("{} is not an executable file", path.display()), remedy)
+}
+
+/// The output of QEMU's `--version`.
+fn qemu_version() -> Option<String> {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let output =
+        plumbing::run(Command::new("qemu-system-x86_64").arg("--version"), TIMEOUT).ok()?;
+    String::from_utf8(output.stdout).ok()
+}
+
+/// Checks that a QEMU without KVM can migrate running guests. `None` if its version is unknown.
+fn check_emulation(check: &str, version_text: &str) -> Option<Finding> {
+    let version = version_text.split_once("version ")?.1.split_whitespace().next()?;
+    let major: u32 = version.split('.').next()?.parse().ok()?;
+    if major >= drivers::QEMU_WITHOUT_LOST_WRITES {
+        return Some(Finding::good(check, format!("QEMU {version} emulates the guests")));
+    }
+
+    Some(Finding::warning(
+        check,
+        format!("QEMU {version} without KVM can lose writes to memory in a live migration"),
+        "stop VMs before they migrate, or use KVM, or QEMU 9.0 or later",
+    ))
 }
 
 fn check_kvm(check: &str) -> Finding {
@@ -232,6 +261,16 @@ mod tests {
         ] {
             std::fs::set_permissions(&data, PermissionsExt::from_mode(mode)).unwrap();
             check(verdict, remedy);
+        }
+    }
+
+    #[test]
+    fn only_an_old_emulator_gets_a_warning() {
+        for (version, warns) in
+            [("7.2.19 (Debian 1:7.2)", true), ("9.0.0", false), ("10.0.2", false)]
+        {
+            let finding = super::check_emulation("", &format!("QEMU emulator version {version}\n"));
+            assert_eq!(finding.unwrap().verdict == cli::CheckStatus::Warning, warns, "{version}");
         }
     }
 }

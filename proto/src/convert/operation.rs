@@ -111,7 +111,10 @@ fn with_reason(
     fallback: impl FnOnce() -> Option<String>,
 ) -> v1::Operation {
     let mut converted = operation(row);
-    if !converted.done && converted.message.is_empty() {
+    // A wait is newer than the stored message, which may be that of an earlier failure.
+    let waits =
+        row.status == Status::Running && row.vm().is_some_and(|vm| state.awaited(vm).is_some());
+    if waits || (!converted.done && converted.message.is_empty()) {
         let vm = row.vm().and_then(|vm| state.vms.get(&vm));
         let problem = vm.and_then(|vm| problem(state, vm));
         converted.message = problem.or_else(fallback).unwrap_or_default();

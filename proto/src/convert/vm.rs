@@ -192,13 +192,22 @@ pub fn problem(state: &State, vm: &Vm) -> Option<String> {
             "the guest was shut down with host {name}, and starts again when the host is back"
         ))
     };
+    let full_pool = || {
+        let pool = state.full_pool_of(vm).filter(|_| !vm.deleting)?;
+        Some(format!(
+            "pool {pool} is full, so writes to the VM's disks wait; raise its quota in Ceph, or free space there"
+        ))
+    };
+
     why_unknown(state, vm)
         .map(|reason| match &vm.placement_failure {
             Some(failure) => format!("{reason}; {failure}"),
             None => reason,
         })
         .or_else(shutdown_reason)
+        .or_else(full_pool)
         .or_else(|| Some(state.wait_of(vm).filter(|_| vm.passive().is_none())?.to_string()))
+        .or_else(|| state.awaited(vm.id).map(ToString::to_string))
         .or_else(|| instance.and_then(|instance| instance.failure.clone()))
         .or_else(|| vm.placement_failure.clone())
 }

@@ -34,7 +34,7 @@ impl PeriodicTask for ImageReplicas {
             let wanted = is_holder
                 || !image.holders.is_empty() && image.is_kept_by(me, keepers.iter().copied());
             if (has_files != is_holder || wanted && !has_files)
-                && let Err(error) = files.fetch_missing(store, image).await
+                && let Err(error) = files.fetch_missing(store, image, None).await
             {
                 tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
             }

@@ -222,6 +222,11 @@ fn observe(state: &State, group: &VmGroup, (vm, instance): (&Vm, &Instance), new
         if phase == Phase::Failed { 0 } else { recovery_ms }
     };
     new.deadline_ms = Some(new.deadline_ms.unwrap_or(u64::MAX).min(now + wait_ms));
+
+    // A replacement would wait for the same image.
+    if !running && let Some(advanced_ms) = instance.advanced_ms() {
+        new.deadline_ms = new.deadline_ms.max(Some(advanced_ms + wait_ms));
+    }
 }
 
 /// Records that a template has a healthy member, and the time that a new one took.

@@ -81,6 +81,7 @@ pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<H
         claims: Vec::new(),
         platform: None,
         boots_from_cdrom: false,
+        wait: None,
         revision: fence,
     };
     draft.put(instance);

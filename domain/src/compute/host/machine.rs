@@ -10,6 +10,7 @@ use crate::{
     id::{BootId, PoolId},
     limit,
     name::Name,
+    orphan::Comparison,
     vm::{BridgeName, Cpus},
 };
 
@@ -45,6 +46,8 @@ pub struct Machine {
     pub power: Power,
     /// The devices that it offers to guests, by kind. Since protocol 7.
     pub devices: BTreeMap<Name, Stock>,
+    /// The comparison of its disks with the state, after a restore or recovery. Since protocol 8.
+    pub comparison: Comparison,
 }
 
 impl Machine {
@@ -65,6 +68,7 @@ impl Machine {
             cpu_overcommit_percent: state.cpu_overcommit_percent(),
             bridges: before.and_then(|before| before.bridges.clone()),
             devices: before.map(|before| before.devices.clone()).unwrap_or_default(),
+            comparison: before.map(|before| before.comparison.clone()).unwrap_or_default(),
             power: before.map(|it| it.power.after_sleep(state.now_ms)).unwrap_or_default(),
         };
         machine.check_allocation(state.allocated_on(grant.host));
@@ -160,6 +164,9 @@ impl Host {
     /// in force allows. More features than the limit count as unknown.
     #[must_use]
     pub fn cpu_report(&self, state: &State, found: Cpus) -> Option<HostCommand> {
+        let loses_writes = found.loses_writes && state.has(Feature::LostWrites);
+        let found = Cpus { loses_writes, ..found };
+
         let cpus = if !state.has(Feature::KvmGuests) {
             Cpus { own: found.own, models: found.models, ..Cpus::UNKNOWN }
         } else if found.features.len() > limit::HOST_CPU_FEATURES_MAX {

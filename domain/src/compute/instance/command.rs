@@ -42,6 +42,7 @@ impl ResourceCommand for InstanceCommand {
                 .needs_if(report.preempted.is_some() || is_refused, Feature::Renting)
                 .needs_if(report.machine.is_some(), Feature::MachineRecords)
                 .needs_if(report.shortage.is_some() || report.unobserved, Feature::Shortages)
+                .needs_if(report.awaited.is_some(), Feature::Waits)
         };
         match self {
             InstanceCommand::Place(_)

@@ -98,6 +98,7 @@ pub(crate) fn create_instance(
         claims: Vec::new(),
         platform: None,
         boots_from_cdrom: false,
+        wait: None,
         revision: fence,
     });
     draft.add_effect(Effect::Placed(vm.id));

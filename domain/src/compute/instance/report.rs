@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, MigrationEndpoint, Phase, RemovalProof, ReportSummary, pair, rented};
+use super::{
+    Awaited, Instance, MigrationEndpoint, Phase, RemovalProof, ReportSummary, pair, rented, waiting,
+};
 use crate::{
     Draft, Feature, Fence, State,
     disk::{self, Layer},
@@ -138,6 +140,9 @@ pub struct Report {
     /// Whether nothing was observed, and the report only carries a provider's reason for a retry. Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unobserved: bool,
+    /// Set if the action waits. The report then has no observation. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub awaited: Option<Arc<Awaited>>,
 }
 
 impl Report {
@@ -164,6 +169,7 @@ impl Report {
             machine: None,
             shortage: None,
             unobserved: false,
+            awaited: None,
         }
     }
 }
@@ -190,6 +196,11 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     if old.fence != report.fence || !accepts_reports(draft, node, &old) {
         return;
     }
+    if let Some(awaited) = &report.awaited {
+        return waiting::record(draft, &old, awaited);
+    }
+
+    let old = waiting::end(draft, old);
     if report.unobserved {
         return rented::record_retry_reason(draft, &old, report.failure.as_ref());
     }

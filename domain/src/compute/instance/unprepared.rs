@@ -29,7 +29,7 @@ fn never_ran(state: &State, instance: &Instance) -> bool {
     operation.is_some_and(|operation| operation.kind == Kind::Create)
         && instance.role == Role::Active
         && instance.phase == Phase::Reserved
-        && instance.revision == instance.fence
+        && instance.is_as_placed()
         // After a recovery or restore, the reports may be in the lost part of the log.
         && !instance.inherited
         && !instance.is_freshly_adopted()

@@ -148,7 +148,10 @@ pub(crate) fn handle_missed_deadline(draft: &mut Draft, row: Operation) {
     let reason = match (row.status, row.message.as_str()) {
         (Status::Queued, "") => "the deadline passed: no turn came".to_owned(),
         (Status::Queued, reason) => format!("the deadline passed: {reason}"),
-        _ => "the deadline passed".to_owned(),
+        _ => match row.vm().and_then(|vm| draft.state().awaited(vm)) {
+            Some(awaited) => format!("the deadline passed: {awaited}"),
+            None => "the deadline passed".to_owned(),
+        },
     };
     if row.status == Status::Queued {
         return operation::end(draft, row.id, Status::RolledBack, reason);

@@ -102,11 +102,31 @@ pub(crate) fn record_failure(draft: &mut Draft, vm: VmId, reason: &str) {
     }
     let failures = operation.failures + 1;
     let id = operation.id;
-    draft.put(Operation { failures, ..Operation::clone(&operation) });
+    let mut failed = Operation { failures, ..Operation::clone(&operation) };
+
+    // An instance shows its own failures, but the removal of files from a pool comes after its release.
+    let is_removing = operation.kind == Kind::Delete && draft.state().instance_of(vm).is_none();
+    if is_removing && draft.state().has(Feature::PoolProblems) {
+        failed.message = format!("its disks cannot be deleted yet: {}", limit::truncate(reason));
+    }
+    draft.put(failed);
+
     let max = draft.state().setting(Key::OperationRetries);
     if u64::from(failures) > max {
         let message = format!("gave up after {failures} failures: {}", limit::truncate(reason));
         end(draft, id, Status::Stuck, message);
+    }
+}
+
+/// Gives the VM's operation its full time again, because the work that it waits for has made progress.
+pub(crate) fn restart_deadline(draft: &mut Draft, vm: VmId) {
+    let Some(operation) = current_operation(draft, vm) else { return };
+    let state = draft.state();
+    let deadline_ms = migration::deadline_before_copy(draft, vm)
+        .unwrap_or_else(|| state.now_ms + state.setting(Key::OperationDeadlineMs));
+
+    if operation.status != Status::Queued && deadline_ms > operation.deadline_ms {
+        draft.put(Operation { deadline_ms, ..Operation::clone(&operation) });
     }
 }
 
@@ -222,6 +242,8 @@ pub(crate) fn expire(draft: &mut Draft) {
             }
             message => Some(message.to_owned()),
         };
+        let awaited = operation.vm().and_then(|vm| state.awaited(vm));
+        let reason = awaited.map(ToString::to_string).or(reason);
         let reason = reason.unwrap_or_else(|| match operation.host() {
             Some(host) if operation.kind == Kind::Drain => {
                 let what = if state.has(Feature::DrainMessage) { "instances" } else { "bodies" };

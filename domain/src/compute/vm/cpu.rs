@@ -41,6 +41,9 @@ pub struct Cpus {
     /// The machine types that its hypervisor has. Since protocol 7.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub machine_types: BTreeSet<String>,
+    /// Whether its hypervisor can miss writes to a guest's memory while it sends the guest. Since protocol 8.
+    #[serde(skip_serializing_if = "is_default")]
+    pub loses_writes: bool,
 }
 
 impl Cpus {
@@ -52,6 +55,7 @@ impl Cpus {
         vcpus_max: 0,
         overhead_mib: 0,
         machine_types: BTreeSet::new(),
+        loses_writes: false,
     };
 
     /// Whether the host reported nothing, as an older driver does.
@@ -62,6 +66,10 @@ impl Cpus {
 
     /// The feature that a report of these values needs.
     pub(crate) fn required_feature(&self) -> Feature {
+        if self.loses_writes {
+            return Feature::LostWrites;
+        }
+
         let has_no_lists = self.features.is_empty() && self.machine_types.is_empty();
         match has_no_lists && self.vcpus_max == 0 && self.overhead_mib == 0 {
             true => Feature::Capabilities,

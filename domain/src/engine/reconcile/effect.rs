@@ -90,6 +90,8 @@ pub(crate) enum Effect {
     Adopted(VmId, ObservedState),
     /// A deleted VM gets an instance on its old host. Carries whether it was on hold.
     Undeleted(PlacementProposal, bool),
+    /// A VM on this host is back from a deletion before a restore. Its disks may have changed since.
+    CompareDisks(HostId),
     /// This instance was removed.
     InstanceRemoved(Arc<instance::Instance>),
     /// After a restore, a VM that this state had on the first host was found on the second.
@@ -118,6 +120,8 @@ pub(crate) enum Effect {
     DisksRemoved(VmId),
     /// A step of a VM's operation failed for this reason. It is retried, unless it has failed too often.
     StepFailed(VmId, String),
+    /// The work that one of a VM's instances waits for has made progress.
+    WaitAdvanced(VmId),
     /// The progress of a migration's copy, and whether the guest left the source with a responding agent.
     MigrationProgress(VmId, Option<Progress>, bool),
     /// A guest ended while it was copied.
@@ -263,8 +267,12 @@ impl Effect {
             Effect::Adopt(place, rental) => instance::adopt(draft, place, rental),
             Effect::Adopted(vm, observed) => vm::finish_adoption(draft, vm, observed),
             Effect::Undeleted(place, was_on_hold) => deleted_vm::resume(draft, &place, was_on_hold),
+            Effect::CompareDisks(host) => crate::orphan::compare_again(draft, host, true),
             Effect::InstanceRemoved(instance) => volume::instance_removed(draft, &instance),
-            Effect::FoundElsewhere(vm, from, to) => volume::follow_vm(draft, vm, from, to),
+            Effect::FoundElsewhere(vm, from, to) => {
+                volume::follow_vm(draft, vm, from, to);
+                crate::orphan::compare_again(draft, to, false);
+            }
             Effect::Placed(vm) => disk::vm_placed(draft, vm),
             Effect::TargetReserved(vm) => migration::prepare(draft, vm),
             Effect::Evacuate(vm, operation) => vm::evacuate(draft, vm, operation),
@@ -276,6 +284,7 @@ impl Effect {
             Effect::Overcommitted(id) => host::mark_overcommitted(draft, id),
             Effect::DisksCreated(vm) => disk::record_created(draft, vm),
             Effect::DisksRemoved(vm) => disk::protocol5::record_disks_removed(draft, vm),
+            Effect::WaitAdvanced(vm) => operation::restart_deadline(draft, vm),
             Effect::StepFailed(vm, reason) => operation::record_failure(draft, vm, &reason),
             Effect::MigrationProgress(vm, progress, agent) => {
                 migration::record_progress(draft, vm, progress, agent)

@@ -72,12 +72,17 @@ pub enum TransferFailure {
     SenderLacksLayer,
     /// The VM's host has not begun the layer in time.
     LayerNotBegun,
+    /// A host is still fetching the image or merging layers. The sender asks again, and reports nothing. Since protocol 8.
+    Waiting,
 }
 
 impl ResourceCommand for ReplicaCommand {
     fn facts(&self) -> Facts {
         match self {
             ReplicaCommand::Update(_) | ReplicaCommand::Accept(_) => Facts::OPERATOR,
+            ReplicaCommand::Failed { cause: TransferFailure::Waiting, .. } => {
+                Facts::NODE.needs(Feature::Waits)
+            }
             ReplicaCommand::ApplyPolicies(_)
             | ReplicaCommand::Begin { .. }
             | ReplicaCommand::Complete { .. }

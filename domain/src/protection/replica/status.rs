@@ -119,7 +119,16 @@ impl State {
                           host now, use `novacron replica update`";
             self.awaits_old_host(vm).then(|| reason.to_owned())
         };
-        (state, problem.or_else(of_volume).or_else(of_wait).or_else(of_rescue).unwrap_or_default())
+        let of_image = || {
+            let host = self.hosts.get(&row?.update.as_ref()?.copy.host)?;
+            let image = self.images.get(&vm.image).filter(|image| !image.files.is_empty())?;
+            let is_missing = !image.holders.contains(&host.node);
+            is_missing
+                .then(|| format!("image {} is being copied to the replica's host", image.name))
+        };
+
+        let message = problem.or_else(of_volume).or_else(of_wait).or_else(of_rescue);
+        (state, message.or_else(of_image).unwrap_or_default())
     }
 
     /// Whether the VM lacks the replica that it should have. `None` if it needs none.

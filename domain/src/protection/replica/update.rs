@@ -275,7 +275,7 @@ pub(super) fn record_failure(
         }
         let Some(copy) = copy else { return };
         match cause {
-            TransferFailure::Interrupted => {}
+            TransferFailure::Interrupted | TransferFailure::Waiting => {}
             TransferFailure::ReceiverFull => row.full_host = Some(copy.host),
             TransferFailure::ReceiverLacksBase => {
                 row.complete.take_if(|it| it.copy == copy);

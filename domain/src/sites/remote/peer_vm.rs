@@ -25,6 +25,8 @@ pub struct PeerVm {
     pub active_in: Option<ClusterId>,
     /// Whether it has its disks, and no change or operation is pending.
     pub is_idle: bool,
+    /// Whether it waits for an image or for disks that make progress.
+    pub is_advancing: bool,
     /// Why it is not in its desired state; can be empty.
     pub message: String,
     /// The ids of its snapshots.
@@ -113,6 +115,7 @@ impl State {
                 phase: Some(Phase::Deleting),
                 active_in: row.active_in,
                 is_idle: false,
+                is_advancing: false,
                 message: String::new(),
                 snapshots: Vec::new(),
                 receiving: None,
@@ -124,6 +127,7 @@ impl State {
             phase: Some(self.phase(vm)),
             active_in: self.active_in(vm),
             is_idle: self.idle_instance(vm).is_some(),
+            is_advancing: self.is_advancing(id),
             message: String::new(),
             snapshots: taken.map(|row| self.snapshot_id(row)).collect(),
             receiving: self.receiving(vm).map(|(snapshot, fence)| (snapshot.id, fence)),

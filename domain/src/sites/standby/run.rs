@@ -203,7 +203,17 @@ fn next_progress(draft: &mut Draft, run: &Run, entry: &RunVm, at_ms: u64) -> VmP
     if let Some(failure) = failure.and_then(|it| it.failure.as_deref()) {
         return failed(failure);
     }
+
+    // The time limit counts from the last progress of an image or of the disks.
+    let advanced_ms = instance.and_then(|instance| instance.advanced_ms());
+    let advanced_ms = advanced_ms.unwrap_or(0).saturating_sub(run.begun_ms);
     match &entry.progress {
+        VmProgress::Preparing(since_ms) if advanced_ms > *since_ms => {
+            VmProgress::Preparing(advanced_ms)
+        }
+        VmProgress::Booting(since_ms, problem) if advanced_ms > *since_ms => {
+            VmProgress::Booting(advanced_ms, problem.clone())
+        }
         // A user may have started it meanwhile.
         VmProgress::Preparing(since_ms) if vm.desired == Desired::Running => {
             VmProgress::Booting(*since_ms, String::new())

@@ -379,6 +379,7 @@ impl Model {
             machine: None,
             shortage: None,
             unobserved: false,
+            awaited: None,
         };
         self.world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }

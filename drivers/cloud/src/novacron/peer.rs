@@ -91,6 +91,7 @@ fn read_vm(vm: v1::IncomingVm) -> PeerVm {
         phase: Phase::ALL.into_iter().find(|known| known.as_str() == vm.phase),
         active_in: vm.active_in.parse().ok(),
         is_idle: vm.idle,
+        is_advancing: vm.advancing,
         snapshots: vm.snapshots.iter().filter_map(|id| Digest::from_hex(id)).collect(),
         receiving: Digest::from_hex(&vm.receiving).map(|id| (id, Fence::from_u64(vm.fence))),
         message: vm.message,

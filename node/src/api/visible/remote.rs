@@ -139,6 +139,7 @@ impl CallerView {
             term: there.term.as_u64(),
             phase: there.phase?.as_str().to_owned(),
             idle: there.is_idle,
+            advancing: there.is_advancing,
             message: troubled
                 .map(|vm| self.show_vm_without_secrets(vm).message)
                 .unwrap_or_default(),

@@ -6,7 +6,10 @@ use std::collections::BTreeMap;
 use domain::{
     Registered, State,
     event::Change,
+    instance::Phase,
+    label::MANAGED_BY,
     operation::{Kind, Operation},
+    snapshot::Snapshot,
     table::{Resource, Row},
     vm::{Vm, needs_restart},
     vm_group::VmGroup,
@@ -17,9 +20,6 @@ use proto::{convert, v1};
 use super::CallerView;
 
 pub(super) const WARNINGS_MAX: usize = 100;
-
-/// The label of the VMs that the provider for Terraform manages.
-const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");
 
 impl CallerView {
     /// Returns the warnings about a changed row. This view has the state after the change. `kind` is that of the object
@@ -36,6 +36,8 @@ impl CallerView {
 
         let warning = if let Change::VmGroup(Row::Put(new)) = change {
             self.rollout(before, new)
+        } else if let Change::Operation(Row::Put(new)) = change {
+            self.lost_writes(before, new)
         } else if let Change::Credential(Row::Put(new)) = change {
             self.cluster_wide(before, &**new, "has its role in")
         } else if let Change::Member(Row::Put(new)) = change {
@@ -55,7 +57,20 @@ impl CallerView {
     }
 
     /// Returns what the change does to disks and guests. Only a dry run has these, since the call itself says it.
-    pub(super) fn announcements(&self, before: &State, change: &Change) -> Vec<v1::Warning> {
+    pub(super) fn announcements(
+        &self,
+        before: &State,
+        change: &Change,
+        kind: &str,
+    ) -> Vec<v1::Warning> {
+        if let Change::Snapshot(Row::Delete(key)) = change
+            && kind == Snapshot::KIND
+            && let Some(old) = before.snapshots.get(key)
+            && let Some(vm) = self.vm_by_id(old.vm)
+        {
+            let message = format!("snapshot {} of VM {} is deleted for good", old.name, vm.name);
+            return vec![about(&**old, "purge", message)];
+        }
         if let Change::Volume(Row::Put(new)) = change {
             let detachment = self.detachment(before, new);
             return detachment.into_iter().chain(self.fate_of_volume(before, new)).collect();
@@ -160,6 +175,33 @@ impl CallerView {
         })
     }
 
+    /// Warns of a new operation that sends running guests from a hypervisor which can damage them.
+    fn lost_writes(&self, before: &State, new: &Operation) -> Option<v1::Warning> {
+        const RISK: &str =
+            "QEMU before 9.0 without KVM can lose writes to memory in a live migration";
+        let is_migration = matches!(new.kind, Kind::Migrate | Kind::RemoteMigrate | Kind::Drain);
+        if !is_migration || before.operations.contains_key(&new.id) {
+            return None;
+        }
+
+        let state = self.state();
+        if let Some(host) = new.host().and_then(|host| state.hosts.get(&host)) {
+            let has_guests = state.instances_on(host.id).any(|row| row.phase == Phase::Running);
+            let message =
+                format!("guests of host {} may crash: {RISK}; stop them first", host.name);
+            let is_at_risk = has_guests && host.cpus().loses_writes && self.sees_cluster();
+            return is_at_risk.then(|| about(&**host, "lost_writes", message));
+        }
+
+        let vm = self.vm_by_id(new.vm()?)?;
+        let is_live = state.instance_of(vm.id)?.phase == Phase::Running
+            && (new.kind == Kind::Migrate || vm.outgoing()?.to.live.is_some());
+        let message =
+            format!("the guest of VM {} may crash: {RISK}; a stopped VM migrates safely", vm.name);
+        (is_live && state.host_of(vm)?.cpus().loses_writes)
+            .then(|| about(vm, "lost_writes", message))
+    }
+
     fn rollout(&self, before: &State, new: &VmGroup) -> Option<v1::Warning> {
         let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(new))?;
         if old.template.version == new.template.version {
@@ -189,7 +231,7 @@ impl CallerView {
     }
 }
 
-fn about<R: Registered>(row: &R, what: &str, message: String) -> v1::Warning {
+pub(super) fn about<R: Registered>(row: &R, what: &str, message: String) -> v1::Warning {
     v1::Warning {
         kind: R::KIND.to_owned(),
         project: row.project().map(ToString::to_string).unwrap_or_default(),

@@ -45,7 +45,7 @@ async fn create_image(
     create_image_with(client, name, "raw", file, holder).await
 }
 
-async fn create_image_with(
+pub(super) async fn create_image_with(
     client: &Client,
     name: &str,
     part: &str,

@@ -61,6 +61,10 @@ impl Sender {
             Job::ReleaseVolumes => self.release_volumes().await,
         };
         let Err((cause, message)) = result else { return Ok(()) };
+        if cause == TransferFailure::Waiting {
+            return Err(());
+        }
+
         let (vm, message) = (self.vm, limit::truncate(&message));
         let Some(row) = self.store.view().state.replicas.get(&vm).cloned() else { return Err(()) };
         let known = match job {
@@ -110,7 +114,7 @@ impl Sender {
             with_timeout(self.driver()?.check_layers(&launch)).await.map_err(driver_failure)?;
             self.propose(ReplicaCommand::Begin { vm: self.vm, host: to }).await?;
         }
-        let deadline = Instant::now() + LAYER_TIMEOUT;
+        let mut deadline = Instant::now() + LAYER_TIMEOUT;
         loop {
             let state = &self.store.view().state;
             let instance = state.instance_of(self.vm).filter(|it| it.host == self.host.id);
@@ -121,6 +125,9 @@ impl Sender {
             *goal = Some(update.layer);
             if instance.changes >= update.change {
                 return self.send_all(state, to, &row.transfers_to(state, to)).await;
+            }
+            if state.is_advancing(self.vm) {
+                deadline = Instant::now() + LAYER_TIMEOUT;
             }
             if Instant::now() > deadline {
                 let reason = instance.failure.as_deref().unwrap_or("it timed out");

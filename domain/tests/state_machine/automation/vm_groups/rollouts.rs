@@ -187,3 +187,21 @@ fn labels_change_in_place_and_members_are_replaced_on_request() {
         cluster.run([Do(command), Wait(30), Wait(30), Wait(30), Has(expected)]);
     }
 }
+
+#[test]
+fn member_is_replaced_only_when_the_download_of_its_image_stalls() {
+    let mut cluster = check([]);
+    cluster.apply(create(own(""), rules(1, 1)));
+    let scale = cluster.next_scale().unwrap();
+    cluster.apply(scale);
+    cluster.place(&cluster.world.state.vms[&id(1)].clone());
+
+    for done_mib in 1..=12 {
+        cluster.apply(crate::compute::slow_work::wait(&cluster.world, done_mib));
+        cluster.tick(300);
+        assert_eq!(cluster.next_scale(), None, "{done_mib}");
+    }
+
+    cluster.tick(1_800);
+    assert!(cluster.next_scale().is_some());
+}

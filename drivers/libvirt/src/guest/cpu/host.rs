@@ -78,6 +78,11 @@ impl CallContext {
         cpus.machine_types = parse_machine_types(
             &connect.capabilities().map_err(|error| self.libvirt().failed(&error))?,
         )?;
+
+        // libvirt encodes version 7.2.0 as 7,002,000.
+        let is_old = |version: u32| version / 1_000_000 < drivers::QEMU_WITHOUT_LOST_WRITES;
+        cpus.loses_writes = self.virt_type == "qemu" && connect.hyp_version().is_ok_and(is_old);
+
         match own_cpu(&xml).and_then(|own| parse_features(&self.expand_cpu(&connect, &own)?)) {
             Ok(features) => cpus.features = features,
             Err(error) => {
