@@ -186,6 +186,7 @@ mod tests {
             "rbd:vms",
             "rbd:a.b?user=nc",
             "rbd:vms?user=nc&conf=/etc/ceph/b.conf",
+            "rbd:vms?user=nc&conf=/b.conf&data-pool=ec",
         ] {
             assert_eq!(text.parse::<Location>().unwrap().to_string(), text);
         }
@@ -195,6 +196,8 @@ mod tests {
             ("lvm:a-b-c-d-e-f-g-h", "vgrename"),
             ("rbd:", "rbd:POOL"),
             ("rbd:vms/disk", "rbd:POOL"),
+            ("rbd:vms?namespace=a", "RBD namespace"),
+            ("rbd:vms?data-pool=", "another Ceph pool"),
             ("rbd:-p", "rbd:POOL"),
             ("rbd:vms?key=x", "user and conf"),
             ("rbd:vms?user=client.nc", "without `client.`"),

@@ -2,6 +2,7 @@
 
 use std::{
     path::{Path, PathBuf},
+    process::{Child, Stdio},
     sync::Arc,
 };
 
@@ -31,6 +32,20 @@ pub struct Ceph {
     netns: Arc<Netns>,
 }
 
+/// Another program that has an image open, until this is dropped.
+pub struct CephClient {
+    /// As `rbd status` and the blocklist have it.
+    pub address: String,
+    process: Child,
+}
+
+impl Drop for CephClient {
+    fn drop(&mut self) {
+        // Waiting closes its input, upon which it closes the image.
+        let _ = self.process.wait();
+    }
+}
+
 impl Ceph {
     /// The hosts' name for its pool `vms`.
     pub const POOL: &str = "ceph";
@@ -50,17 +65,23 @@ impl Ceph {
     /// Where the hosts find the pool.
     #[must_use]
     pub fn location(&self) -> Location {
-        let (name, user) = ("vms".to_owned(), "novacron".to_owned());
-        Location::Rbd(CephPool { name, user, conf: self.directory.join("ceph.conf") })
+        Location::Rbd(CephPool {
+            name: "vms".to_owned(),
+            user: "novacron".to_owned(),
+            conf: self.directory.join("ceph.conf"),
+            data_pool: None,
+        })
     }
 
-    /// Runs one of Ceph's programs as its admin, and returns the output.
+    /// Runs one of Ceph's programs as its admin, and returns the output. `~` is a space inside a word.
     ///
     /// # Errors
     /// If it fails.
     pub fn run(&self, line: &str) -> Result<String> {
         let conf = format!("CEPH_CONF={}", self.directory.join("daemons.conf").display());
-        let words = ["env", &conf, "timeout", "60"].into_iter().chain(line.split(' '));
+        let line: Vec<String> = line.split(' ').map(|word| word.replace('~', " ")).collect();
+        let words =
+            ["env", &conf, "timeout", "60"].into_iter().chain(line.iter().map(String::as_str));
         Ok(String::from_utf8(self.netns.run(&words.collect::<Vec<_>>(), "")?)?)
     }
 
@@ -71,6 +92,41 @@ impl Ceph {
     pub fn images(&self) -> Result<Vec<String>> {
         let all = self.run("rbd ls vms")? + &self.run("rbd trash ls --all vms")?;
         Ok(all.lines().filter(|name| *name != "novacron-pool").map(str::to_owned).collect())
+    }
+
+    /// The addresses of the clients that have an image of `vms` open.
+    ///
+    /// # Errors
+    /// If the image is missing.
+    pub fn watchers(&self, image: &str) -> Result<Vec<String>> {
+        let status = self.run(&format!("rbd status vms/{image}"))?;
+        let addresses = status.split_whitespace().filter_map(|word| word.strip_prefix("watcher="));
+        Ok(addresses.map(str::to_owned).collect())
+    }
+
+    /// Opens an image of `vms` as another program would. No other client may open it meanwhile.
+    ///
+    /// # Errors
+    /// If the image is missing.
+    pub fn open(&self, image: &str) -> Result<CephClient> {
+        let before = self.watchers(image)?;
+        let mut watch = self.netns.command("rbd");
+        watch.arg("--conf").arg(self.directory.join("ceph.conf")).args([
+            "watch",
+            "--pool=vms",
+            image,
+        ]);
+        let process = watch.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
+
+        let wait = eventually::Wait::start();
+        loop {
+            if let Some(address) =
+                self.watchers(image)?.into_iter().find(|address| !before.contains(address))
+            {
+                return Ok(CephClient { address, process });
+            }
+            wait.try_block("the client has not opened the image")?;
+        }
     }
 
     /// Stops the OSD with SIGSTOP, or continues it.

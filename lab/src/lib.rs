@@ -32,7 +32,7 @@ mod simulated_cloud;
 mod watchdog;
 
 pub use ::guard::InjectedBug;
-pub use ceph::{Ceph, is_possible as ceph_is_possible};
+pub use ceph::{Ceph, CephClient, is_possible as ceph_is_possible};
 pub use cleanup::{clean_up, sweep};
 pub use cluster::{
     COLLECTOR, Cluster,

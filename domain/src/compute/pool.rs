@@ -152,6 +152,18 @@ impl State {
         pools.filter(|(_, other)| **other == id).map(|(name, _)| name).min()
     }
 
+    /// The name of a full Ceph pool that has one of the VM's disks. Writes to it neither fail nor end, so the guest
+    /// seems to run. Other kinds of pools pause their guests.
+    #[must_use]
+    pub fn full_pool_of(&self, vm: &Vm) -> Option<&Name> {
+        let of_volumes = self.volumes_of(vm.id).filter_map(|volume| volume.place?.pool());
+        let full = vm.pool.into_iter().chain(of_volumes).find(|pool| {
+            self.pool_usage(*pool).is_some_and(FileSystemUsage::is_full)
+                && self.pool_kind(*pool) == PoolKind::Ceph
+        })?;
+        self.name_of_pool(full)
+    }
+
     /// The space allocated in a pool, including allocations that only name it so far, MiB.
     fn allocated_in(&self, id: PoolId, name: &Name) -> u64 {
         let allocated = |account| self.indexes.pool_allocations.of(&account);
@@ -163,10 +175,15 @@ impl State {
         kinds.find(|kind| *kind != PoolKind::Directory).unwrap_or_default()
     }
 
-    /// Applies the overcommit setting to `mib`. On a SAN, each disk takes its full size.
+    /// Whether each disk takes its full size, as on a SAN.
+    pub(crate) fn is_thick_pool(&self, id: PoolId) -> bool {
+        self.pool_kind(id) == PoolKind::Lvm
+    }
+
+    /// Applies the overcommit setting to `mib`.
     fn with_overcommit(&self, id: PoolId, mib: u64) -> u64 {
         let allowed = mib.saturating_mul(self.setting(Key::PoolOvercommitPercent)) / 100;
-        if self.pool_kind(id) == PoolKind::Lvm { allowed.min(mib) } else { allowed }
+        if self.is_thick_pool(id) { allowed.min(mib) } else { allowed }
     }
 
     /// How much more can be allocated in a pool, MiB; `None` until a host has reported its usage. The actual free space

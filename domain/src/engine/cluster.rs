@@ -224,6 +224,7 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     let had_volume_lists = draft.state().has(Feature::SnapshotVolumes);
     let had_costs = draft.state().has(Feature::Costs);
     let had_pool_states = draft.state().has(Feature::PoolStates);
+    let had_pool_problems = draft.state().has(Feature::PoolProblems);
     let had_place_rules = draft.state().has(Feature::PlaceRules);
     let had_advice = draft.state().has(Feature::Advice);
     let had_consent = draft.state().has(Feature::DataConsent);
@@ -242,6 +243,9 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     }
     if !had_pool_states && draft.state().has(Feature::PoolStates) {
         alert::add_rules_of_protocol_7(draft);
+    }
+    if !had_pool_problems && draft.state().has(Feature::PoolProblems) {
+        alert::add_rules_of_protocol_8(draft);
     }
     if !had_costs && draft.state().has(Feature::Costs) {
         draft.add_effect(Effect::BeginCharges);

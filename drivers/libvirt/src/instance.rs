@@ -28,6 +28,7 @@ use crate::{
     },
     network::nics,
     record::{HoldReason, Record},
+    store::clients::{Opened, has_ledger},
 };
 
 impl HostFiles<'_> {
@@ -63,6 +64,7 @@ impl CallContext {
             if record.receiving {
                 self.firmware().disclaim_firmware(launch.vm)?;
             }
+            self.stores().forget_claims(launch.vm)?;
             record.reset();
             self.records.write(launch.vm, &record)?;
         }
@@ -71,7 +73,12 @@ impl CallContext {
         let domain = self.libvirt().find_domain(launch.vm)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
         let offline = !is_active.map_err(|error| self.libvirt().failed(&error))?;
+        if domain.is_none() {
+            self.stores().forget_claims(launch.vm)?;
+        }
+        let new_disks = self.stores().uncreated_disks(launch)?;
         let instance_files = self.instance_files(launch, offline)?;
+        self.stores().claim_disks(launch, &new_disks)?;
         if domain.is_none() || is_adopted && offline {
             self.define(launch, &instance_files)?;
         }
@@ -183,7 +190,9 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let (id, nics) = (launch.vm, live::nics(domain)?);
         let before = record.clone();
-        record.begin_boot(launch, nics.iter().any(|nic| nic.attachment.is_connected_by_driver()));
+        let storage = live::storage(domain)?;
+        let has_taps = nics.iter().any(|nic| nic.attachment.is_connected_by_driver());
+        record.begin_boot(launch, has_taps || storage.iter().any(has_ledger));
         self.records.write(id, &record)?;
         // Start paused, so that the NICs' rules and the last fence check precede the guest's first instruction. Force a
         // fresh boot: a managed save of an earlier guest must not be restored.
@@ -198,6 +207,7 @@ impl CallContext {
         record.process = Process::find_qemu(id);
         self.records.write(id, &record)?;
         let connected = nics.iter().try_for_each(|nic| self.nics().connect_new_tap(id, nic));
+        let connected = connected.and_then(|()| self.stores().record_qemu(&storage, Opened::Now));
         if let Err(fenced) = self.records.claim(id, launch.fence) {
             let _ = self.end_guest(id, Some(domain), &mut record);
             return Err(fenced);
@@ -310,6 +320,12 @@ impl CallContext {
             ObservedState::Paused | ObservedState::Arrived => {
                 self.stores().refresh_volumes(&domain)?;
                 self.nics().connect_taps(id, &domain)?;
+                let storage = live::storage(&domain)?;
+                if record.receiving {
+                    self.stores().record_qemu(&storage, Opened::Now)?;
+                } else if let Err(error) = self.stores().record_qemu(&storage, Opened::Earlier) {
+                    tracing::warn!(vm = %id, %error, "cannot check that the guest's Ceph clients are recorded");
+                }
                 // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
                 // its next start, so there is nothing to ask it.
                 if !record.runs_as_adopted() {

@@ -23,6 +23,7 @@ use crate::{
     libvirt::{block_job, live},
     network::nics,
     record::{HoldReason, Record},
+    store::clients::Opened,
 };
 
 impl CallContext {
@@ -206,11 +207,14 @@ impl LiveDisks<'_> {
         for attachment in &launch.disks.volumes {
             let attached = live::disks(domain)?;
             let volume_serial = attachment.serial();
-            if attached.iter().any(|disk| disk.serial.as_ref() == Some(&volume_serial)) {
+            if let Some(disk) =
+                attached.iter().find(|disk| disk.serial.as_ref() == Some(&volume_serial))
+            {
+                self.stores.record_qemu(std::slice::from_ref(&disk.file), Opened::Earlier)?;
                 continue;
             }
             let disk = self.disks.ensure_volume(launch, attachment)?;
-            self.stores.exclude(launch, &disk)?;
+            self.stores.exclude(launch, std::slice::from_ref(&disk), false)?;
             if !attachment.read_only {
                 self.stores.store(&disk)?.grow(&disk, attachment.size_mib)?;
             }
@@ -225,6 +229,7 @@ impl LiveDisks<'_> {
                 device = device.tuned(disk.first.as_path().is_some_and(has_direct_io));
             }
             self.libvirt.plug(domain, &device.to_xml()?)?;
+            self.stores.record_qemu(&[self.stores.written(&disk)?], Opened::Now)?;
         }
         Ok(())
     }

@@ -52,7 +52,7 @@ pub(crate) struct Record {
     /// The disks were created under this record and the guest has not started since, so they are unwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) blank: bool,
-    /// A start waits for the guest's taps to be connected. If its QEMU is paused, the guest has not run, although
+    /// A start waits for the guest's taps or ledgers. If its QEMU is paused, the guest has not run, although
     /// `starts` counts it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) starting: bool,

@@ -6,9 +6,11 @@
 
 pub(crate) mod allocation;
 mod blob;
+pub(crate) mod clients;
 pub(crate) mod disk;
 pub(crate) mod export;
 pub(crate) mod layers;
+pub(crate) mod listing;
 pub(crate) mod lvm;
 mod marker;
 pub(crate) mod medium;
@@ -180,17 +182,6 @@ pub(crate) trait DiskStore {
 
     /// Removes all disks of a directory. Fails if a guest has one open.
     fn remove(&self, directory: &DiskPath) -> Result<(), DriverError>;
-
-    /// Cuts off every process that still has the disk open, so that it cannot write beside a new guest. `may_exclude`
-    /// is asked after they were listed, and only if there are any. Layers need nothing: QEMU locks files, and only
-    /// one host holds logical volumes.
-    fn exclude(
-        &self,
-        _: &Disk,
-        _may_exclude: &dyn Fn() -> Result<(), DriverError>,
-    ) -> Result<(), DriverError> {
-        Ok(())
-    }
 
     /// Creates the missing disks from images of other programs in the same pool.
     fn import_disks(&self, _: &[Import]) -> Result<(), DriverError> {

@@ -1,16 +1,18 @@
 //! A pool of a Ceph cluster, reached through Ceph's own programs. Unlike a library call, a child that hangs can be
 //! killed. A call that has timed out may still take effect.
 
+mod space;
+
 use std::{
     fmt,
     io::{Error, ErrorKind, Result},
     path::{Path, PathBuf},
     process::Output,
     str::FromStr,
-    time::Duration,
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use domain::{host::FileSystemUsage, id::PoolId};
+use domain::id::PoolId;
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, de::DeserializeOwned};
 
@@ -20,6 +22,12 @@ use super::{is_name, with_deadline};
 pub const SCHEME: &str = "rbd:";
 /// The time limit of a command that moves no data. Ceph needs 30 s to notice a dead client.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
+/// The features of a disk's image. `fast-diff` lists changes without reading objects, and `deep-flatten` frees a
+/// clone's snapshots from its parent.
+pub const FEATURES: &str =
+    "--image-feature=layering,exclusive-lock,object-map,fast-diff,deep-flatten";
+/// Begins the name of an unfinished image. The time of creation follows, Unix seconds, and a random number.
+pub const PARTIAL_PREFIX: &str = "novacron-partial-";
 /// The time in which a monitor or an OSD must answer one request, seconds.
 const REQUEST_TIMEOUT_S: u8 = 15;
 const DEFAULT_USER: &str = "admin";
@@ -36,6 +44,8 @@ pub struct CephPool {
     pub user: String,
     /// The file that names the monitors and the keyring.
     pub conf: PathBuf,
+    /// The pool for the data of new images, such as an erasure-coded one. `None`: Ceph's configuration decides.
+    pub data_pool: Option<String>,
 }
 
 /// A snapshot, as `rbd snap ls` prints it.
@@ -50,26 +60,41 @@ pub struct Snapshot {
 impl FromStr for CephPool {
     type Err = String;
 
-    /// Parses `rbd:POOL?user=NAME&conf=FILE`. The options have defaults.
+    /// Parses `rbd:POOL?user=NAME&conf=FILE&data-pool=POOL`. The options have defaults.
     fn from_str(text: &str) -> std::result::Result<CephPool, String> {
         let text = text.strip_prefix(SCHEME).unwrap_or_default();
         let (name, options) = text.split_once('?').unwrap_or((text, ""));
+        if name.contains('/') || options.split('&').any(|option| option.starts_with("namespace=")) {
+            return Err(
+                "an RBD namespace or image, which cannot be a pool; create a Ceph pool for NovaCron, and use rbd:POOL".into(),
+            );
+        }
         if !is_name(name) {
             return Err(
                 "an invalid Ceph pool; use rbd:POOL, with letters, digits, `.`, `_` and `-`".into(),
             );
         }
-        let (mut user, mut conf) = (DEFAULT_USER, DEFAULT_CONF);
+
+        let mut user = DEFAULT_USER;
+        let mut conf = DEFAULT_CONF;
+        let mut data_pool = None;
         for option in options.split_terminator('&') {
             match option.split_once('=') {
                 Some(("user", value)) => user = value,
                 Some(("conf", value)) => conf = value,
+                Some(("data-pool", value)) => data_pool = Some(value),
                 Some(_) | None => {
                     return Err(format!(
-                        "a Ceph pool with the option `{option}`; it takes user and conf"
+                        "a Ceph pool with the option `{option}`; it takes data-pool, user and conf"
                     ));
                 }
             }
+        }
+
+        if !data_pool.is_none_or(is_name) {
+            return Err(
+                "a Ceph pool with an invalid data-pool; give the name of another Ceph pool".into(),
+            );
         }
         if !is_name(user) || user.starts_with("client.") {
             return Err("a Ceph pool with an invalid user; give the name without `client.`".into());
@@ -77,7 +102,12 @@ impl FromStr for CephPool {
         if !Path::new(conf).is_absolute() {
             return Err("a Ceph pool with a relative conf; use an absolute path".into());
         }
-        Ok(CephPool { name: name.to_owned(), user: user.to_owned(), conf: conf.into() })
+        Ok(CephPool {
+            name: name.to_owned(),
+            user: user.to_owned(),
+            conf: conf.into(),
+            data_pool: data_pool.map(str::to_owned),
+        })
     }
 }
 
@@ -86,10 +116,19 @@ impl fmt::Display for CephPool {
         let user = (self.user != DEFAULT_USER).then(|| format!("user={}", self.user));
         let conf =
             (self.conf != Path::new(DEFAULT_CONF)).then(|| format!("conf={}", self.conf.display()));
-        write!(f, "{SCHEME}{}", self.name)?;
-        let mut options = ['?', '&'].into_iter().zip(user.into_iter().chain(conf));
-        options.try_for_each(|(separator, option)| write!(f, "{separator}{option}"))
+        let data_pool = self.data_pool.as_ref().map(|pool| format!("data-pool={pool}"));
+        let options: Vec<String> = [user, conf, data_pool].into_iter().flatten().collect();
+
+        let separator = if options.is_empty() { "" } else { "?" };
+        write!(f, "{SCHEME}{}{separator}{}", self.name, options.join("&"))
     }
+}
+
+/// A new name for an unfinished image. If its creator dies, a driver removes it later.
+#[must_use]
+pub fn partial_name() -> String {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    format!("{PARTIAL_PREFIX}{}-{:x}", now.as_secs(), fastrand::u64(..))
 }
 
 /// Parses a program's output.
@@ -107,6 +146,12 @@ pub fn parse<T: DeserializeOwned>(output: &str) -> Result<T> {
 /// Every other error.
 pub fn tolerate<T>(kind: ErrorKind, result: Result<T>) -> Result<()> {
     result.map(drop).or_else(|error| if error.kind() == kind { Ok(()) } else { Err(error) })
+}
+
+/// Whether `rados` has reached the pool, and not found the object there.
+fn is_missing_object(reason: &str) -> bool {
+    let steps = ["error getting omap", "error listing watchers", "error removing"];
+    steps.iter().any(|step| reason.starts_with(step)) && reason.contains(": (2) ")
 }
 
 impl CephPool {
@@ -137,6 +182,32 @@ impl CephPool {
         self.run("rbd", arguments, TIMEOUT)
     }
 
+    /// Runs a `rados` command on an object of the pool. A missing object gives no output.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn rados(&self, arguments: &[&str]) -> Result<String> {
+        let arguments = [&["--pool", self.name.as_str()], arguments].concat();
+        match self.run("rados", &arguments, TIMEOUT) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+            output => output,
+        }
+    }
+
+    /// Creates an empty image for a disk.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn create_image(&self, image: &str, bytes: u64) -> Result<()> {
+        let size = format!("--size={bytes}B");
+        let spec = self.spec(image);
+        let mut create = vec!["create", FEATURES, &size, &spec];
+        if let Some(pool) = &self.data_pool {
+            create.extend(["--data-pool", pool]);
+        }
+        self.rbd(&create).map(drop)
+    }
+
     fn result(&self, program: &str, output: &Output) -> Result<String> {
         let (user, conf) = (&self.user, self.conf.display());
         let stderr = String::from_utf8_lossy(&output.stderr);
@@ -145,7 +216,13 @@ impl CephPool {
             stderr.lines().map(str::trim).rfind(|line| !line.is_empty()).unwrap_or(program);
         let lacks_key = stderr.contains("keyring") && stderr.contains("connect");
         // The programs exit with the error's number. `timeout` kills itself along with its child.
-        let (kind, message) = match output.status.code() {
+        let code = match output.status.code() {
+            // `rados` only prints the number.
+            Some(1) if program == "rados" && stderr.contains(": (110) ") => Some(110),
+            Some(1) if program == "rados" && is_missing_object(reason) => Some(2),
+            code => code,
+        };
+        let (kind, message) = match code {
             Some(0) => return Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
             Some(127) => {
                 (ErrorKind::Other, format!("{program} is missing; run `apt install ceph-common`"))
@@ -153,7 +230,7 @@ impl CephPool {
             None | Some(110 | 124 | 137) => (
                 ErrorKind::TimedOut,
                 format!(
-                    "Ceph does not respond; check `ceph health`, and that this host reaches the monitors in {conf}"
+                    "Ceph does not respond, or the pool is full; check `ceph health`, and that this host reaches the monitors in {conf}"
                 ),
             ),
             _ if !self.conf.exists() => (
@@ -164,7 +241,7 @@ impl CephPool {
                 ErrorKind::PermissionDenied,
                 format!(
                     "Ceph refuses client.{user}; put the output of `ceph auth get client.{user}` into this host's \
-                     keyring, and check that the user has `profile rbd` for pool {}",
+                     keyring, and check that the user has `profile rbd` for pool {} and for the data pool of its images",
                     self.name
                 ),
             ),
@@ -198,7 +275,33 @@ impl CephPool {
         Ok(all.into_iter().map(|snapshot| snapshot.name).collect())
     }
 
+    /// Checks that the user may read a data pool. Ceph creates and opens images without that right.
+    ///
+    /// # Errors
+    /// If the pool is missing or forbidden. The message has the remedy.
+    pub fn check_data_pool(&self, pool: &str) -> Result<()> {
+        let data = CephPool { name: pool.to_owned(), ..self.clone() };
+        let Err(error) = data.rados(&["listwatchers", "rbd_info"]) else { return Ok(()) };
+
+        let user = &self.user;
+        let message = if error.kind() == ErrorKind::PermissionDenied {
+            format!(
+                "Ceph refuses client.{user} in the data pool {pool}; add `profile rbd pool={pool}` to the user's osd \
+                 rights with `ceph auth caps`"
+            )
+        } else if error.to_string().contains("error opening pool") {
+            format!("Ceph has no data pool {pool}; `ceph osd pool ls` lists its pools")
+        } else {
+            return Err(error);
+        };
+        Err(Error::new(error.kind(), message))
+    }
+
     pub(super) fn create_id(&self) -> Result<PoolId> {
+        if let Some(pool) = &self.data_pool {
+            self.check_data_pool(pool)?;
+        }
+
         match self.read_id() {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             existing => return existing,
@@ -225,26 +328,11 @@ impl CephPool {
         })
     }
 
-    /// The pool's size and free space, without Ceph's replicas.
+    /// The first of the user's keyrings that exists.
     ///
     /// # Errors
     /// As [`CephPool::run`].
-    pub fn usage(&self) -> Result<FileSystemUsage> {
-        let df: serde_json::Value = parse(&self.run("ceph", &["df", "--format=json"], TIMEOUT)?)?;
-        let pool = df["pools"].as_array().into_iter().flatten().find(|it| it["name"] == *self.name);
-        let mib = |key: &str| Some(pool?["stats"][key].as_u64()? >> 20);
-        let figures = mib("stored").zip(mib("max_avail")).filter(|figures| *figures != (0, 0));
-        let (stored_mib, free_mib) = figures.ok_or_else(|| {
-            Error::other("`ceph df` has no figures for the pool; check that a manager runs")
-        })?;
-        Ok(FileSystemUsage { size_mib: stored_mib + free_mib, free_mib })
-    }
-
-    /// The user's key in base64, from the first keyring that exists. `None` without one: Ceph may need no key.
-    ///
-    /// # Errors
-    /// As [`CephPool::run`].
-    pub fn key(&self) -> Result<Option<String>> {
+    pub fn keyring(&self) -> Result<Option<PathBuf>> {
         let name = format!("client.{}", self.user);
         let mut show = with_deadline("ceph-conf", TIMEOUT);
         show.arg("--conf").arg(&self.conf).args([
@@ -254,12 +342,18 @@ impl CephPool {
             "keyring",
         ]);
         let keyrings = self.result("ceph-conf", &super::output(&mut show, TIMEOUT)?)?;
-        let mut keyrings = keyrings.split([',', ';', ' ', '\n']);
-        let Some(keyring) = keyrings.find(|path| Path::new(path).is_file()) else {
-            return Ok(None);
-        };
+        Ok(keyrings.split([',', ';', ' ', '\n']).map(PathBuf::from).find(|path| path.is_file()))
+    }
+
+    /// The user's key in base64. `None` without a keyring: Ceph may need no key.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn key(&self) -> Result<Option<String>> {
+        let Some(keyring) = self.keyring()? else { return Ok(None) };
+
         let mut print = with_deadline("ceph-authtool", TIMEOUT);
-        print.args(["--print-key", "--name", &name, keyring]);
+        print.args(["--print-key", "--name", &format!("client.{}", self.user)]).arg(keyring);
         let key = self.result("ceph-authtool", &super::output(&mut print, TIMEOUT)?)?;
         Ok(Some(key.trim().to_owned()))
     }

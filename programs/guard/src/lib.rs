@@ -40,6 +40,9 @@ pub enum Error {
     Refused(String),
 }
 
+/// The refusal of [`Request::MayExecute`] if the leases hold, but the VM has no guest yet. It is part of the protocol.
+pub const NO_GUEST: &str = "the guest is not in the guard's directory";
+
 /// Sends a request to the guard at `socket` and returns the text after `ok`.
 ///
 /// # Errors

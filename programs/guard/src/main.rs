@@ -275,7 +275,8 @@ impl Guard {
             }
             Request::MayExecute(_, vm) => {
                 ensure!(!self.expired_vms().contains(&vm), "the VM's site lease has expired");
-                ensure!(self.guests.has_one(&vm), "the guest is not in the guard's directory");
+                // Checked after the leases, so that this refusal proves them.
+                ensure!(self.guests.has_one(&vm), guard::NO_GUEST);
                 // Checked last, so that a guard that stops after this check sees the guest and leaves the watchdog
                 // armed.
                 ensure!(!self.stopping.load(Ordering::SeqCst), "the guard is stopping");

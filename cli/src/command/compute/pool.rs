@@ -42,6 +42,9 @@ const COLUMNS: &[Column] = &[
 
 fn note(row: &Value) -> String {
     match list(row, "silentFor").as_str() {
+        "-" if at(row, "freeMib") == "0" && at(row, "sizeMib") != "0" => {
+            "full; free space there, or raise its size or quota".to_owned()
+        }
         "-" => name_conflict_note(row),
         hosts => format!("does not respond to {hosts}; check the storage and its network"),
     }

@@ -35,13 +35,20 @@ impl FileSystemUsage {
         used_mib.saturating_mul(100).checked_div(self.size_mib).unwrap_or_default()
     }
 
-    /// Whether the size has changed from `known`, or the free space by at least one step.
+    /// Whether it has no free space. A size of 0 is an unknown one.
+    #[must_use]
+    pub const fn is_full(self) -> bool {
+        self.size_mib > 0 && self.free_mib == 0
+    }
+
+    /// Whether the size has changed from `known`, or the free space by at least one step, or from or to nothing.
     fn differs_enough(self, known: Option<FileSystemUsage>) -> bool {
         /// One step is the file system's size divided by this.
         const STEPS: u64 = 50;
         known.is_none_or(|known| {
             let delta_mib = self.free_mib.abs_diff(known.free_mib);
             known.size_mib != self.size_mib
+                || known.is_full() != self.is_full()
                 || delta_mib > 0 && delta_mib.saturating_mul(STEPS) >= self.size_mib
         })
     }

@@ -230,7 +230,7 @@ fn lost_host<'a>(state: &'a State, instance: &Instance) -> Option<&'a Arc<Host>>
     state.hosts.get(&instance.host).filter(|host| !host.is_guest_state_known())
 }
 
-/// Explains a deletion that is waiting for a host.
+/// Explains a deletion that is waiting for a host or a pool.
 fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
     let active = state.instance_of(vm.id);
     let mut remaining = [active, state.secondary_of(vm.id)].into_iter().flatten();
@@ -241,8 +241,29 @@ fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
             host.name
         ));
     }
+
     let pool = vm.spec.pool.as_ref().filter(|_| active.is_none())?;
-    Some(format!("its disks are deleted once a host with its pool {pool} is reachable"))
+    let can_remove = |host: &Arc<Host>| {
+        host.is_reachable() && vm.copies.unused.iter().any(|copy| copy.is_accessible_from(host))
+    };
+    if !state.hosts.values().any(can_remove) {
+        return Some(format!(
+            "its disks are deleted once a host with its pool {pool} is reachable"
+        ));
+    }
+
+    // A stuck deletion is no longer the VM's operation, but hosts keep trying.
+    let deletion = vm.operation.and_then(|id| state.operations.get(&id)).or_else(|| {
+        let deletions = state
+            .operations
+            .values()
+            .filter(|row| row.kind == Kind::Delete && row.vm() == Some(vm.id));
+        deletions.filter(|row| row.status == Status::Stuck).max_by_key(|row| row.ended_wall_ms)
+    });
+    Some(match deletion.filter(|deletion| !deletion.message.is_empty()) {
+        Some(deletion) => deletion.message.clone(),
+        None => format!("its disks are being deleted from pool {pool}"),
+    })
 }
 
 /// Explains a VM whose guest has left for a migration target that is now unreachable.
@@ -296,7 +317,9 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
     if state.may_run_elsewhere(instance) {
         return Some(why_recovering(state, instance));
     }
-    let Some(host) = lost_host(state, instance) else { return why_migrating(state, instance) };
+    let Some(host) = lost_host(state, instance) else {
+        return why_migrating(state, instance).or_else(|| state.why_comparing(instance.host));
+    };
     if has_ended(state, instance) {
         if let Some(reason) = replica::failover_obstacle(state, vm) {
             return Some(format!("{}; the VM waits for its host: {reason}", loss_message(host)));

@@ -55,6 +55,12 @@ const RULES_OF_PROTOCOL_7: [DefaultRule; 1] = [
         "the storage pool does not respond; its VMs wait, and do not fail over"),
 ];
 
+#[rustfmt::skip]
+const RULES_OF_PROTOCOL_8: [DefaultRule; 1] = [
+    ("pool-full", Signal::PoolUsedPercent, RuleCondition::Above(99), 0, Severity::Critical,
+        "the storage pool is full, and VMs that need more space in it wait: free space there, or enlarge it"),
+];
+
 /// Summaries of default rules: as they were stored before protocol 6, and since.
 const REWORDED: [(&str, &str); 3] = [
     (
@@ -86,6 +92,11 @@ pub(crate) fn add_rules_of_protocol_6(draft: &mut Draft) {
 /// Like [`add_rules_of_protocol_6`].
 pub(crate) fn add_rules_of_protocol_7(draft: &mut Draft) {
     add_rules(draft, &RULES_OF_PROTOCOL_7);
+}
+
+/// Like [`add_rules_of_protocol_6`].
+pub(crate) fn add_rules_of_protocol_8(draft: &mut Draft) {
+    add_rules(draft, &RULES_OF_PROTOCOL_8);
 }
 
 fn add_rules(draft: &mut Draft, new: &[DefaultRule]) {
@@ -165,6 +176,7 @@ impl Rule {
         .into_iter()
         .chain(RULES_OF_PROTOCOL_6)
         .chain(RULES_OF_PROTOCOL_7)
+        .chain(RULES_OF_PROTOCOL_8.into_iter().filter(move |_| Feature::PoolProblems.protocol() <= protocol))
         .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
         .map(to_rule)
         .map(move |rule| {

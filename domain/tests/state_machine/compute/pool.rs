@@ -251,6 +251,20 @@ fn full_disks_raise_alerts() {
 }
 
 #[test]
+fn full_pool_is_reported_and_alerts_however_small_the_change() {
+    let mut world = World::new();
+    report_pool(&mut world, 1, 7);
+    for free_mib in [1, 0, 1] {
+        assert!(report_space(&mut world, 1, free_mib));
+        world.tick(5_000);
+
+        let rule = name("pool-full");
+        let is_firing = world.state.alerts_of(&rule).any(|alert| alert.state == AlertState::Firing);
+        assert_eq!(is_firing, free_mib == 0);
+    }
+}
+
+#[test]
 fn silent_pool_is_reported_once_by_each_host() {
     use novacron_domain::pool::{PoolKind, PoolState};
     let mut world = World::new();

@@ -129,6 +129,24 @@ fn a_failing_removal_makes_the_deletion_stuck_until_it_succeeds() {
 }
 
 #[test]
+fn a_waiting_deletion_shows_why_the_removal_fails() {
+    let why = |world: &World| {
+        novacron_domain::vm::why_unknown(&world.state, &world.state.vms[&id(1)]).unwrap()
+    };
+    let mut world = with_deleting_vm(8, true);
+    report_released(&mut world);
+    assert!(why(&world).contains("are being deleted"), "{}", why(&world));
+
+    // The last failure makes the deletion stuck.
+    for _ in 0..=world.state.setting(Key::OperationRetries) {
+        let failed = VolumeCommand::RemovalFailed { vm: id(1), message: "a client has it".into() };
+        world.apply_as_node(Command::Volume(failed)).unwrap();
+        assert!(why(&world).ends_with("a client has it"), "{}", why(&world));
+    }
+    report_removed(&mut world);
+}
+
+#[test]
 fn a_deletion_waits_for_a_missing_pool_only_if_the_disks_were_created() {
     for has_disks in [true, false] {
         let mut world = with_deleting_vm(6, has_disks);

@@ -33,7 +33,7 @@ use crate::{
         observe,
     },
     record::{HoldReason, Record},
-    store::{disk::Disk, path::DiskPath},
+    store::{clients::Opened, disk::Disk, path::DiskPath},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -126,7 +126,8 @@ impl LiveDisks<'_> {
             DiskDevice::new(disk.target.clone(), self.stores.source(self.stores.written(to)?)?);
         // From Ceph QEMU copies the whole disk, and then uses the file without its backing file.
         let device = device.without_backing(stack.is_none());
-        block_job::start_copy(domain, &disk.target, &device.to_xml()?, is_shallow)
+        block_job::start_copy(domain, &disk.target, &device.to_xml()?, is_shallow)?;
+        self.stores.record_qemu(&[self.stores.written(to)?], Opened::Now)
     }
 
     fn create_top_layer(&self, disk_copy: &DiskCopy, top: Layer) -> Result<(), DriverError> {
@@ -158,6 +159,7 @@ impl LiveDisks<'_> {
             let resumes =
                 !observe::is_paused(domain).map_err(|error| self.libvirt.failed(&error))?;
             let pivot = DiskPivot { from: from.path(top), to: self.stores.written(to)?, resumes };
+            self.stores.record_qemu(std::slice::from_ref(&pivot.to), Opened::Earlier)?;
             record.held = Some(HoldReason::CopyPivot(pivot));
             self.records.write(vm, record)?;
             self.background.add(vm);

@@ -94,14 +94,6 @@ impl Stores<'_> {
             .with_serial(attachment.serial())
             .read_only(attachment.read_only))
     }
-
-    /// A host whose lease has expired must not cut off the guest that has replaced its own. If the guard still allows
-    /// guests after the clients were listed, none of them is such a guest.
-    pub(crate) fn exclude(&self, launch: &LaunchSpec, disk: &Disk) -> Result<(), DriverError> {
-        let store = self.store(disk)?;
-        let may_exclude = || self.guard.check_guard_allows(launch.vm, launch.lease_fence);
-        if store.exists(disk)? { store.exclude(disk, &may_exclude) } else { Ok(()) }
-    }
 }
 
 impl Disks<'_> {
@@ -235,17 +227,15 @@ impl Disks<'_> {
         launch: &LaunchSpec,
         record: &Record,
     ) -> Result<(), DriverError> {
-        // After a shutdown on this host, only a backup can have its own disks open. A volume may have had another VM.
         let has_shut_down = record.starts > 0 && record.ended == Some(EndReason::Shutdown);
-        let nvram = self
-            .firmware
-            .nvram(launch, &self.files.directory(launch.vm))?
-            .map(Disk::from_first_file);
+        self.stores.exclude(launch, &self.opened_by_qemu(launch)?, has_shut_down)
+    }
+
+    /// The VM's disks, and its UEFI variables.
+    pub(crate) fn opened_by_qemu(&self, launch: &LaunchSpec) -> Result<Vec<Disk>, DriverError> {
+        let nvram = self.firmware.nvram(launch, &self.files.directory(launch.vm))?;
         let disks = self.stores.desired_disks(launch)?.into_iter().map(|desired| desired.disk);
-        disks.chain(nvram).try_for_each(|disk| match has_shut_down && !disk.first.is_volume() {
-            true => Ok(()),
-            false => self.stores.exclude(launch, &disk),
-        })
+        Ok(disks.chain(nvram.map(Disk::from_first_file)).collect())
     }
 
     /// Stores in `record` which disks have layers that may be merged, now or later, and schedules the background merge.

@@ -12,6 +12,15 @@ pub(crate) fn from_libvirt(error: &Error) -> DriverError {
                        lost host for a while";
         return DriverError::new(ErrorKind::Locked, message);
     }
+    // QEMU calls a `ceph.conf` that it may not read missing.
+    if let Some((_, rest)) = error.message().split_once("error reading conf file ") {
+        let file = rest.split(':').next().unwrap_or(rest);
+        let message = format!(
+            "error reading conf file {file}; let QEMU's user read it, as with `chmod 644 {file}`"
+        );
+        return DriverError::new(ErrorKind::Transient, message);
+    }
+
     let kind = match error.code().unwrap_or(ErrorNumber::InternalError) {
         ErrorNumber::NoDomain | ErrorNumber::NoNetwork => ErrorKind::NotFound,
         ErrorNumber::OperationInvalid => ErrorKind::Conflict,

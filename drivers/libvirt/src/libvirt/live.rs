@@ -138,6 +138,30 @@ impl LiveMirror {
     }
 }
 
+/// The top layers of a guest's disks, and its UEFI variables if they are in a pool.
+pub(crate) fn storage(domain: &Domain) -> Result<Vec<DiskPath>, DriverError> {
+    #[derive(Deserialize)]
+    struct Definition {
+        os: Os,
+        devices: LiveDevices,
+    }
+    #[derive(Deserialize)]
+    struct Os {
+        nvram: Option<Nvram>,
+    }
+    #[derive(Deserialize)]
+    struct Nvram {
+        source: Option<LiveSource>,
+    }
+
+    let xml = domain.xml_desc(0).map_err(|error| crate::libvirt::error::from_libvirt(&error))?;
+    let definition: Definition = parse(&xml)?;
+
+    let nvram = definition.os.nvram.map(|nvram| nvram.source);
+    let sources = definition.devices.disk.into_iter().map(|disk| disk.source).chain(nvram);
+    Ok(sources.filter_map(|source| source?.path()).collect())
+}
+
 fn parse<T: DeserializeOwned>(definition: &str) -> Result<T, DriverError> {
     quick_xml::de::from_str(definition).map_err(|error| {
         DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))

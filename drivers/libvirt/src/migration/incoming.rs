@@ -103,6 +103,8 @@ impl CallContext {
         }
         let files = self.instance_files(&launch, false)?;
         self.firmware().claim_firmware(&launch)?;
+        self.stores().forget_claims(launch.vm)?;
+        self.stores().expect_qemu(&self.disks().opened_by_qemu(&launch)?)?;
         self.disks().record_merge_work(&launch, &mut record)?;
         self.records.write(launch.vm, &record)?;
         create_mailbox(&directory, &expected).map_err(io("the directory for incoming layers"))?;

@@ -8,9 +8,9 @@ use crate::guest::process::Process;
 
 impl Record {
     /// Counts a start before QEMU exists. The new guest inherits nothing from an earlier migration.
-    pub(crate) fn begin_boot(&mut self, launch: &LaunchSpec, waits_for_taps: bool) {
+    pub(crate) fn begin_boot(&mut self, launch: &LaunchSpec, waits_for_driver: bool) {
         self.count_start(launch);
-        self.starting = waits_for_taps;
+        self.starting = waits_for_driver;
         self.reboots = self.reboots.max(launch.reboots);
         self.ended = None;
 

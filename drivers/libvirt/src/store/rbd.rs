@@ -13,7 +13,10 @@ mod disks;
 mod encrypted;
 mod images;
 mod import;
+mod ledger;
+mod listing;
 mod marker;
+mod snapshots;
 mod tidy;
 
 use std::{
@@ -27,7 +30,7 @@ use std::{
 use domain::disk::{DiskOwner, Layer};
 use drivers::{
     DriverError, ErrorKind,
-    pool::ceph::{self, CephPool, Snapshot},
+    pool::ceph::{self, CephPool},
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, de::DeserializeOwned};
@@ -190,12 +193,6 @@ impl Rbd {
         self.images(disk)?.pop_last().ok_or_else(|| disk.first.missing_error())
     }
 
-    /// The boundaries in an image. Snapshots that an admin has taken under other names are ignored.
-    fn snapshots(&self, image: &str) -> Result<Vec<Layer>, DriverError> {
-        let all: Vec<Snapshot> = self.query(&["snap", "ls"], image)?;
-        Ok(all.iter().filter_map(|it| it.name.parse().ok()).map(Layer::from_u64).collect())
-    }
-
     /// The image with a state's content, and its snapshot.
     fn find(&self, disk: &Disk, state: State) -> Result<(String, Option<u64>), DriverError> {
         let State::Below(layer) = state else { return Ok((self.written_image(disk)?.1, None)) };
@@ -215,7 +212,7 @@ impl Rbd {
 
     /// QEMU's options for an image. It reads the user's key from the keyring.
     fn options(&self, image: &str, snapshot: Option<u64>) -> Value {
-        let CephPool { name, user, conf } = self.ceph();
+        let CephPool { name, user, conf, .. } = self.ceph();
         let mut options =
             json!({ "driver": "rbd", "pool": name, "image": image, "user": user, "conf": conf });
         if let Some(snapshot) = snapshot {

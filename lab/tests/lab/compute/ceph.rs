@@ -1,6 +1,8 @@
 //! VMs on a real Ceph, with the commands that a user types.
 
 mod lab;
+mod restore;
+mod setups;
 
 use std::{path::Path, process::Command};
 
@@ -31,8 +33,10 @@ async fn guest_moves_to_ceph_and_back_with_its_snapshots() {
     lab.run(
         "vm move-disks db --to ceph; volume create data --size 8M --pool ceph; vm attach db data",
     );
+    lab.check_qemu_is_recorded(2);
     lab.run("volume resize data 16M; volume create local --size 8M; vm attach db local; snapshot create db mixed");
     lab.run("vm migrate db");
+    lab.check_qemu_is_recorded(2);
     let flushed = lab.await_writes();
     lab.run("vm stop db --force; vm migrate db");
     assert!(lab.found_after("vm start db", "db") >= flushed);
@@ -121,6 +125,7 @@ async fn uefi_variables_are_kept_with_the_disks() {
     Guest { kernel, ..guest().clone() }.import(&lab.cluster, "compressed").unwrap();
     lab.run("vm create efi --image compressed --memory 256 --disk 16 --firmware uefi --pool ceph");
     lab.await_output("vm logs efi", "efi: EFI v");
+    lab.check_qemu_is_recorded(2);
     lab.run("vm stop efi --force");
     let variables = || {
         let image =

@@ -1,6 +1,7 @@
 //! One suite for every kind of store: random changes to the disks of stopped VMs, compared with a model.
 
 mod bench;
+mod clients;
 mod faults;
 mod san;
 

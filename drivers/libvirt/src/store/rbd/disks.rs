@@ -8,7 +8,6 @@ use drivers::{DriverError, LaunchSpec, SnapshotFile};
 use super::{Rbd, image_name};
 use crate::{
     background::Recheck,
-    disk::layer::{self},
     libvirt::error::io,
     store::{
         Changes, DiskStore, ImageFile, Import, Origin, Since, Source, State,
@@ -53,10 +52,7 @@ impl DiskStore for Rbd {
     }
 
     fn check_unused(&self, disk: &Disk) -> Result<(), DriverError> {
-        match self.watchers(&self.written_image(disk)?.1)?.is_empty() {
-            true => Ok(()),
-            false => Err(layer::disk_in_use_error(disk)),
-        }
+        self.check_no_guest(&self.written(disk)?)
     }
 
     fn create(
@@ -192,11 +188,14 @@ impl DiskStore for Rbd {
         self.remove_unused(disk, kept, horizon)
     }
 
-    fn exclude(
-        &self,
-        disk: &Disk,
-        may_exclude: &dyn Fn() -> Result<(), DriverError>,
-    ) -> Result<(), DriverError> {
-        self.blocklist_clients(disk, may_exclude)
+    fn grow(&self, disk: &Disk, size_mib: u32) -> Result<(), DriverError> {
+        let bytes = u64::from(size_mib) << 20;
+        if self.size(disk)? < bytes {
+            return self.resize(disk, bytes);
+        }
+
+        // A running QEMU grows only the content. It remembers the image's size, and would undo a change of it.
+        let image = self.written_image(disk)?.1;
+        if self.key_of(&image)?.is_some() { self.make_room(&image, bytes) } else { Ok(()) }
     }
 }

@@ -4,9 +4,9 @@
 use std::{collections::BTreeMap, io, ops::Range, os::unix::fs::DirBuilderExt};
 
 use domain::{disk::Layer, id::DiskKeyId, image::FileKind};
-use drivers::DriverError;
+use drivers::{DriverError, pool::ceph::partial_name};
 
-use super::{Rbd, image_name, images::partial_name};
+use super::{Rbd, image_name};
 use crate::{
     disk::{self, encryption::json_name, qemu_img},
     libvirt::error::io,
@@ -104,10 +104,16 @@ impl Rbd {
         })
     }
 
-    pub(super) fn resize_encrypted(&self, image: &str, bytes: u64) -> Result<(), DriverError> {
+    /// Grows an image so that content of this size fits into it.
+    pub(super) fn make_room(&self, image: &str, bytes: u64) -> Result<(), DriverError> {
         if self.info(image)?.size < with_tables(bytes) {
             self.resize_image(image, with_tables(bytes), None)?;
         }
+        Ok(())
+    }
+
+    pub(super) fn resize_encrypted(&self, image: &str, bytes: u64) -> Result<(), DriverError> {
+        self.make_room(image, bytes)?;
         let resized = qemu_img::resize(
             &self.content(image, None)?.0,
             bytes,

@@ -8,29 +8,31 @@ use std::{
 };
 
 use domain::{id::Digest, image::FileKind};
-use drivers::{DriverError, pool::ceph};
+use drivers::{
+    DriverError, ErrorKind,
+    pool::ceph::{self, FEATURES, PARTIAL_PREFIX, partial_name},
+};
 use serde::Deserialize;
 
-use super::{LONG_TIMEOUT, Rbd, image_name};
+use super::{
+    LONG_TIMEOUT, Rbd, clients::in_use_error, image_name, marker::is_marker, snapshots::boundary,
+};
 use crate::{
-    disk::{self, in_use::in_use_error},
+    disk,
     libvirt::error::io,
     store::{ImageFile, path::DiskPath},
 };
 
-/// `fast-diff` lists changes without reading objects, and `deep-flatten` frees a clone's snapshots from its parent.
-const FEATURES: &str = "--image-feature=layering,exclusive-lock,object-map,fast-diff,deep-flatten";
 /// A *base* is a VM image that was imported into the pool. Disks are clones of its snapshot.
 const BASE_PREFIX: &str = "novacron-image-";
 const BASE_SNAPSHOT: &str = "base";
-/// Followed by the time of creation, Unix seconds, and a random number.
-const PARTIAL_PREFIX: &str = "novacron-partial-";
 
 /// The output of `rbd info`.
 #[derive(Deserialize)]
 pub(super) struct Info {
     pub(super) size: u64,
     pub(super) snapshot_count: u64,
+    pub(super) data_pool: Option<String>,
 }
 
 /// A clone of an image.
@@ -42,10 +44,6 @@ pub(super) struct Child {
 
 fn now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
-}
-
-pub(super) fn partial_name() -> String {
-    format!("{PARTIAL_PREFIX}{}-{:x}", now().as_secs(), fastrand::u64(..))
 }
 
 /// Whether an image is partial, and older than the longest build.
@@ -75,7 +73,7 @@ impl Rbd {
         let renamed = build(&partial).and_then(|()| self.rename(&partial, image));
         let is_left = match &renamed {
             Ok(is_renamed) => !is_renamed,
-            Err(error) => error.kind != drivers::ErrorKind::Ambiguous,
+            Err(error) => error.kind != ErrorKind::Ambiguous,
         };
         if is_left && let Err(error) = self.remove_image(&partial) {
             tracing::debug!(name = partial, %error, "cannot remove a partial image yet");
@@ -101,13 +99,26 @@ impl Rbd {
     }
 
     pub(super) fn create_empty(&self, image: &str, bytes: u64) -> Result<(), DriverError> {
-        self.change(&["create", FEATURES, &format!("--size={bytes}B"), &self.ceph().spec(image)])
+        let created = self.ceph().create_image(image, bytes);
+        self.forget_answers();
+        created.map_err(|error| self.failed(&error))
     }
 
     /// With format 2, the parent's snapshot needs no protection and can be deleted before its clones.
     pub(super) fn clone_image(&self, snapshot: &str, image: &str) -> Result<(), DriverError> {
-        let [snapshot, image] = [snapshot, image].map(|name| self.ceph().spec(name));
-        self.change(&["clone", FEATURES, "--rbd-default-clone-format=2", &snapshot, &image])
+        // A clone does not inherit its parent's data pool.
+        let data_pool = match &self.ceph().data_pool {
+            Some(pool) => Some(pool.clone()),
+            None => self.info(snapshot)?.data_pool,
+        };
+
+        let snapshot = self.ceph().spec(snapshot);
+        let image = self.ceph().spec(image);
+        let mut clone = vec!["clone", FEATURES, "--rbd-default-clone-format=2", &snapshot, &image];
+        if let Some(pool) = &data_pool {
+            clone.extend(["--data-pool", pool]);
+        }
+        self.change(&clone)
     }
 
     pub(super) fn resize_image(
@@ -158,7 +169,7 @@ impl Rbd {
         };
         let base = format!("{BASE_PREFIX}{digest}-{}", disk::qemu_format(image.1));
         if !self.has_image(&base)? {
-            let _importing = self.pool.importing.lock();
+            let _importing = crate::progress::behind_others(|| self.pool.importing.lock());
             self.forget_answers();
             if !self.has_image(&base)? {
                 self.create_image(&base, |partial| {
@@ -204,8 +215,37 @@ impl Rbd {
         std::fs::rename(&partial, to).map_err(io(&to.to_string_lossy()))
     }
 
-    /// Removes an image with its snapshots, if it exists. While clones build on it, Ceph keeps it in its trash.
+    /// Removes an image with its boundaries, if it exists. Ceph keeps it in its trash while clones build on it, or if it
+    /// has an admin's snapshot.
     pub(super) fn remove_image(&self, image: &str) -> Result<(), DriverError> {
+        // These never had a guest's data.
+        if is_marker(image) || image.starts_with(PARTIAL_PREFIX) {
+            return self.purge_image(image);
+        }
+
+        let snapshots = match self.ceph().entries(image) {
+            // An image whose removal was interrupted cannot be opened.
+            Err(error) if error.kind() == Io::NotFound => Vec::new(),
+            snapshots => snapshots.map_err(|error| self.failed(&error))?,
+        };
+        let Some(foreign) = snapshots.iter().find(|name| boundary(name).is_none()) else {
+            return self.purge_image(image);
+        };
+
+        let spec = self.ceph().spec(image);
+        for own in snapshots.iter().filter(|name| boundary(name).is_some()) {
+            self.change(&["snap", "rm", "--no-progress", &format!("{spec}@{own}")])?;
+        }
+        self.change(&["trash", "mv", &spec])?;
+        tracing::warn!(
+            disk = spec,
+            name = foreign,
+            "moved an image with an admin's snapshot to Ceph's trash"
+        );
+        Ok(())
+    }
+
+    fn purge_image(&self, image: &str) -> Result<(), DriverError> {
         let spec = self.ceph().spec(image);
         let remove = ["rm", "--no-progress", "--rbd-move-parent-to-trash-on-remove=true", &spec];
         for command in [&["snap", "purge", "--no-progress", &spec], &remove] {
@@ -221,15 +261,19 @@ impl Rbd {
         let mut images = self.all_images()?;
         images.retain(|image| image.starts_with(image_name(&prefix)));
         for image in &images {
-            // An image whose removal was interrupted cannot be opened.
-            if self.watchers(image).is_ok_and(|watchers| !watchers.is_empty()) {
-                return Err(in_use_error(path(image)));
+            if let Some(address) = self.watchers(image)?.first() {
+                return Err(in_use_error(ErrorKind::Transient, &path(image), address));
             }
         }
+
+        // Ledgers go first, because only their images lead to them.
+        for image in images.iter().filter(|image| !is_marker(image)) {
+            self.ledger(&path(image)).delete()?;
+        }
+
         // Clones go before their parents, and a marker after its disk.
-        let order = |image: &String| {
-            (super::marker::is_marker(image), std::cmp::Reverse(path(image).split_layer().1))
-        };
+        let order =
+            |image: &String| (is_marker(image), std::cmp::Reverse(path(image).split_layer().1));
         images.sort_by_key(order);
         images.iter().try_for_each(|image| self.remove_image(image))?;
         if let Err(error) = self.remove_leftovers() {
@@ -238,12 +282,15 @@ impl Rbd {
         Ok(())
     }
 
-    /// Removes the bases that no disk builds on, and abandoned partial images.
+    /// Removes the bases that have neither a clone nor an admin's snapshot, and abandoned partial images.
     fn remove_leftovers(&self) -> Result<(), DriverError> {
         for image in self.all_images()? {
             if is_abandoned(&image) {
                 self.remove_image(&image)?;
-            } else if image.starts_with(BASE_PREFIX) && self.children(&image)?.is_empty() {
+            } else if image.starts_with(BASE_PREFIX)
+                && self.children(&image)?.is_empty()
+                && self.info(&image)?.snapshot_count <= 1
+            {
                 // A base must never lack its snapshot. A clone that is being created fails, and is retried.
                 let partial = partial_name();
                 self.rename(&image, &partial)?;

@@ -45,6 +45,9 @@ impl Rbd {
                 format!("Ceph has no image {spec}; `rbd ls` lists them"),
             );
         }
+        if let Some(pool) = self.info(original)?.data_pool {
+            self.ceph().check_data_pool(&pool).map_err(|error| self.failed(&error))?;
+        }
         let needed_mib = self.info(original)?.size.div_ceil(1 << 20);
         if needed_mib > size_mib.into() {
             let message = format!(

@@ -38,7 +38,10 @@ fn verdict(entries: &[String]) -> Verdict {
         if word == "current" && fence >= owner {
             return Verdict::Current;
         }
-        owner = owner.max(fence);
+        // An admin may have taken snapshots of all images.
+        if word == "behind" {
+            owner = owner.max(fence);
+        }
     }
     Verdict::Behind(owner)
 }
@@ -75,6 +78,11 @@ impl Rbd {
         }
     }
 
+    /// Whether a move to this copy has not pivoted. Unlike `take_over_marker`, it changes nothing.
+    pub(super) fn is_behind(&self, copy: &Disk) -> Result<bool, DriverError> {
+        Ok(self.has_image(&log_of(copy))? && self.verdict(copy)? != Verdict::Current)
+    }
+
     /// Returns whether the copy is current. If not, only `fence` or a higher one can make it so.
     pub(super) fn take_over_marker(&self, copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
         if !self.has_image(&log_of(copy))? {
@@ -102,6 +110,7 @@ mod tests {
         for (log, expected) in [
             ("", behind(0)),
             ("behind-7", behind(7)),
+            ("behind-7 daily-9", behind(7)),
             ("behind-7 current-7 behind-9", Verdict::Current),
             ("behind-7 behind-9 current-7", behind(9)),
             ("behind-9 behind-7 current-7", behind(9)),

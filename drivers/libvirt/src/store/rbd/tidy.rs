@@ -34,7 +34,7 @@ impl Rbd {
                     .change(&["snap", "rm", "--no-progress", &snapshot])
                     .map(|()| Recheck::Soon);
             }
-            if position == 0 || !snapshots.is_empty() {
+            if position == 0 || self.has_any_snapshot(image)? {
                 continue;
             }
             let is_own =

@@ -14,8 +14,9 @@ use crate::{
     calls::CallKind,
     guest::xml,
     host::{CallContext, LibvirtHost},
-    libvirt::error::io,
+    libvirt::{error::io, live},
     network::nics,
+    store::clients::Opened,
     transfer::{
         ensure_space_for,
         export::{Access, Export},
@@ -166,7 +167,12 @@ impl CallContext {
         let mut record = self.records.claim(launch.vm, launch.fence)?;
         let has_arrived =
             !record.released && self.inspect(launch.vm, &mut record)? == ObservedState::Paused;
-        has_arrived.then_some(()).ok_or_else(|| conflict("the target has ended the guest"))
+        if !has_arrived {
+            return Err(conflict("the target has ended the guest"));
+        }
+
+        let domain = self.libvirt().require_domain(launch.vm)?;
+        self.stores().record_qemu(&live::storage(&domain)?, Opened::Now)
     }
 
     /// Ends a guest whose stream has failed. A running guest stays, because a user has started it since.

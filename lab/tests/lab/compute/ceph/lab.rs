@@ -4,7 +4,7 @@
 //! disk has, up to the first gap.
 
 use eventually::blocking::eventually;
-use novacron_lab::{Ceph, Cluster, ClusterOptions, Hosts};
+use novacron_lab::{Ceph, Cluster, ClusterOptions, Fencing, Hosts};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -37,8 +37,13 @@ impl Drop for Lab {
 
 impl Lab {
     pub async fn start(nodes: usize) -> Lab {
+        Lab::start_with(nodes, Fencing::None).await
+    }
+
+    pub async fn start_with(nodes: usize, fencing: Fencing) -> Lab {
         let cluster = start(ClusterOptions {
             ceph: true,
+            fencing,
             ..ClusterOptions::new(nodes, Hosts::Real, programs())
         })
         .await;
@@ -159,6 +164,21 @@ impl Lab {
             password.display()
         ));
         store
+    }
+
+    /// Checks that this many images are open by a QEMU that their ledger has.
+    #[track_caller]
+    pub fn check_qemu_is_recorded(&self, count: usize) {
+        let mut images = self.ceph().images().unwrap();
+        images.retain(|image| {
+            let ledger = self
+                .ceph()
+                .run(&format!("rados -p vms listomapkeys {image}.clients"))
+                .unwrap_or_default();
+            let watchers = self.ceph().watchers(image).unwrap_or_default();
+            watchers.iter().any(|address| ledger.contains(&format!("qemu={address}")))
+        });
+        assert_eq!(images.len(), count, "{images:?}");
     }
 
     pub fn await_images(&self, count: usize) {
