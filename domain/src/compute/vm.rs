@@ -12,6 +12,7 @@ mod cpu;
 mod decide;
 mod deletion;
 mod demand;
+mod disk_origin;
 mod evacuate;
 mod expiry;
 mod failover;
@@ -47,6 +48,7 @@ pub(crate) use decide::{NewVm, Origin, Predecessor, ensure_not_cloned, find_vm};
 pub(crate) use deletion::{Spare, continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
 pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded, store_refusal};
+pub use disk_origin::DiskOrigin;
 pub use evacuate::ensure_migratable;
 pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};
 pub(crate) use expiry::{expire, hold_expiries};
@@ -207,10 +209,10 @@ pub struct Vm {
     /// Whether its disks were created from that snapshot. Until then the snapshot cannot be deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cloned: bool,
-    /// Whether its disks are not from its image: they came with an adopted or imported guest, or began empty.
+    /// Whether its disks are not from its image. Read it through [`Vm::disk_origin`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
-    /// Whether it was created from a backup, or has come from another cluster. Since protocol 6.
+    /// Whether its disks were filled from elsewhere, or began empty. Read it through [`Vm::disk_origin`]. Since protocol 6.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub restored: Restored,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
@@ -247,7 +249,7 @@ impl Vm {
     /// Whether it was adopted itself, as opposed to cloned or restored from an adopted VM.
     #[must_use]
     pub const fn is_adopted_original(&self) -> bool {
-        self.adopted && self.origin.is_none() && !self.is_restored()
+        matches!(self.disk_origin(), DiskOrigin::Adopted)
     }
 
     /// Whether its disks may differ from what its image and spec describe.

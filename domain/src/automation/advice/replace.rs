@@ -23,7 +23,7 @@ use crate::{
     operation::Status,
     reconcile::Effect,
     rental::Rental,
-    vm::{self, Vm, VmCommand},
+    vm::{self, DiskOrigin, Vm, VmCommand},
 };
 
 /// Refuses unless the VM's image and user data are all that it needs.
@@ -31,9 +31,7 @@ pub(super) fn check_disposable(state: &State, vm: &Vm) -> Result<(), String> {
     require(vm.keeps_no_data(state), "the VM's failover is not rebuild")?;
     require(!vm.spec.deletion_protection, "the VM has deletion protection")?;
     require(vm.spec.host.is_none(), "the VM is pinned to its host")?;
-    let has_data = vm.adopted
-        || vm.is_restored()
-        || vm.origin.is_some()
+    let has_data = vm.disk_origin() != DiskOrigin::Image
         || vm.rebuilt_from.is_some()
         || vm.spec.pool.is_some()
         || state.volumes_of(vm.id).next().is_some()

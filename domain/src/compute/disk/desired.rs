@@ -11,7 +11,7 @@ use crate::{
     id::{DiskKeyId, ImageId, PoolId, VmId, VolumeId},
     name::Name,
     state::is_zero,
-    vm::Vm,
+    vm::{DiskOrigin, Vm},
     volume::{self, Attachment, Volume},
 };
 
@@ -195,8 +195,8 @@ impl State {
         let imported = if vm.disks_created { Vec::new() } else { vm.copies.imported.clone() };
         if vm.changes == 0 && vm.origin.is_none() && vm.restore.is_none() {
             return DesiredDisks {
-                adopted: vm.adopted,
-                restored: vm.is_restored() && vm.adopted,
+                adopted: !vm.disk_origin().has_image(),
+                restored: vm.disk_origin() == DiskOrigin::CreatedWithoutImage,
                 copy,
                 pivot_target,
                 key,
@@ -216,8 +216,8 @@ impl State {
             kept_layers: kept_layers.into_iter().map(|(layer, _)| layer).collect(),
             rollback: vm.rollback,
             origin: vm.origin,
-            adopted: vm.adopted,
-            restored: vm.is_restored() && vm.adopted,
+            adopted: !vm.disk_origin().has_image(),
+            restored: vm.disk_origin() == DiskOrigin::CreatedWithoutImage,
             copy,
             pivot_target,
             volumes: self.attached_volumes(vm.id, includes),

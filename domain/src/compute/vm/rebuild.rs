@@ -186,7 +186,7 @@ fn ensure_rebuildable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         let why = "it has deletion protection; switch that off first";
         return refuse(Reason::DeletionProtected, why);
     }
-    if vm.adopted {
+    if !vm.disk_origin().has_image() {
         return refuse(Reason::VmState, "its disks are not from an image; create a new VM");
     }
     state.host_of(vm).map_or(Ok(()), |host| host.require(Capability::Rebuild))?;

@@ -48,12 +48,6 @@ impl<'de> Deserialize<'de> for Restored {
 }
 
 impl Vm {
-    /// Whether it was created from a backup, or has come from another cluster.
-    #[must_use]
-    pub const fn is_restored(&self) -> bool {
-        !matches!(self.restored, Restored::Flag(false))
-    }
-
     /// The id by which its guest knows it, if that is not its own. With another id, cloud-init repeats the first boot.
     #[must_use]
     pub const fn first_id(&self) -> Option<VmId> {

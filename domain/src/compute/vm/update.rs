@@ -213,7 +213,7 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
         (Failover::Rebuild, None) if vm.origin.is_some() => {
             "it is a clone, and its image does not have its data".to_owned()
         }
-        (Failover::Rebuild, None) if vm.adopted => {
+        (Failover::Rebuild, None) if !vm.disk_origin().has_image() => {
             "no image has the data of its disks".to_owned()
         }
         (Failover::Rebuild | Failover::Restart, None) => return Ok(()),

@@ -148,7 +148,7 @@ impl Manifest {
             macs: vm.nic_macs(),
             addresses: vm.addresses.iter().map(|address| address.ipv4).collect(),
             seeded: vm.seeded,
-            adopted: vm.adopted,
+            adopted: !vm.disk_origin().has_image(),
             image: ImageManifest::of(image.map(Arc::as_ref)),
             volumes: volumes.map(|row| VolumeManifest::of(row)).collect(),
             skipped: skip.iter().filter_map(|name| name.as_str().parse().ok()).collect(),

@@ -260,8 +260,8 @@ impl State {
             ));
         };
         let is_own = instance.rental.is_none();
-        let has_loader =
-            vm.adopted || self.images.get(&vm.image).is_some_and(|it| boots_from_disk(it));
+        let has_loader = !vm.disk_origin().has_image()
+            || self.images.get(&vm.image).is_some_and(|it| boots_from_disk(it));
         let has_standby =
             format!("its standby site could start it; give it the label {EXEMPT_LABEL} first");
         let obstacles = [

@@ -189,7 +189,7 @@ impl State {
             macs: vm.nic_macs(),
             addresses: vm.addresses.iter().map(|address| address.ipv4).collect(),
             seeded: vm.seeded,
-            adopted: vm.adopted,
+            adopted: !vm.disk_origin().has_image(),
             volumes,
             firewalls: self.firewalls_of(vm).map(|firewall| firewall.name.clone()).collect(),
             snapshots: self.shared_snapshots(vm).iter().map(|it| self.snapshot_id(it)).collect(),
@@ -215,8 +215,8 @@ impl State {
         let row = all.iter().find(|it| base.is_none_or(|b| it.layer > b.layer) && is_wanted(it))?;
 
         let is_disk = |kind| matches!(kind, FileKind::Qcow2 | FileKind::Raw);
-        let has_root =
-            vm.adopted || self.images.get(&vm.image)?.files.iter().any(|file| is_disk(file.kind));
+        let has_root = !vm.disk_origin().has_image()
+            || self.images.get(&vm.image)?.files.iter().any(|file| is_disk(file.kind));
         let own = has_root.then_some(DiskId::Root).into_iter();
         let own = own.chain((0..=u8::MAX).map(DiskId::Data).take(vm.spec.disks.len()));
         let mut disks: Vec<_> = own.map(|disk| (disk, base.map(|it| it.layer))).collect();

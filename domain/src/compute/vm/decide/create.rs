@@ -204,7 +204,7 @@ impl NewVm<'_> {
 
 impl Origin<'static> {
     /// The origin of a VM that is created from nothing but its spec. Creates the image of an empty root disk.
-    pub(super) fn of_spec(draft: &mut Draft, project: &Name, spec: &VmSpec) -> Origin<'static> {
+    pub(crate) fn of_spec(draft: &mut Draft, project: &Name, spec: &VmSpec) -> Origin<'static> {
         if !hardware::has_empty_root(draft.state(), project, spec) {
             return Origin::Image;
         }
@@ -232,7 +232,7 @@ impl Origin<'_> {
                 let origin =
                     Some(CloneSource { vm: source.id, to, layer, copy, key: source.disk_key() });
                 // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
-                Vm { origin, pool: source.pool, adopted: source.adopted, ..vm }
+                Vm { origin, pool: source.pool, adopted: !source.disk_origin().has_image(), ..vm }
             }
             // No seed: cloud-init would set the guest up again. No addresses: the guest stays on its host's NAT.
             Origin::Adopted(desired, macs) => {
