@@ -35,10 +35,11 @@ use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Revision, State,
+    Feature, Revision, State,
     disk::{CopyLocation, DiskOwner, DiskPlace, OwnsDisks},
     id::{HostId, ImageId, VmId, VolumeId},
     name::Name,
+    rejected::{Reason, Rejected},
     snapshot::Snapshot,
     table::{Resource, Sums, identify, shift},
     vm::Vm,
@@ -83,7 +84,8 @@ pub struct DeletedVm {
     /// The copies that hosts have yet to remove. Until it is purged, these are unused copies of its volumes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub removals: Vec<(DiskOwner, CopyLocation)>,
-    /// Whether its project was deleted. A new project of that name does not own it.
+    /// Whether its project was deleted. A new project of that name does not own it, so only a cluster role can
+    /// undelete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub project_deleted: bool,
     /// The entry that deleted the VM's row.
@@ -268,12 +270,43 @@ fn replace<R, K: Ord + Clone>(
 }
 
 impl State {
-    /// The VMs of a project that can be undeleted: by name, then the oldest deletion first.
+    /// The VMs of a project that can be undeleted: by name, then the oldest deletion first. This includes those of
+    /// a deleted project with that name.
     pub fn deleted_vms_in(&self, project: &Name) -> impl Iterator<Item = &Arc<DeletedVm>> {
         let from = (project.clone(), Name::first(), Revision::ZERO, first_vm());
         let found = self.indexes.deleted_vms.by_name.range(from..);
         let found = found.take_while(move |(owner, ..)| owner == project);
         found.filter_map(|(.., id)| self.deleted_vms.get(id))
+    }
+
+    pub(crate) fn is_volume_of_deleted_vm(&self, volume: VolumeId) -> bool {
+        self.indexes.deleted_vms.by_volume.contains_key(&volume)
+    }
+
+    /// The names of the projects that have deleted VMs or volumes, including deleted projects.
+    #[must_use]
+    pub fn projects_with_deleted_disks(&self) -> BTreeSet<&Name> {
+        let of_vms = self.indexes.deleted_vms.by_name.iter().map(|(project, ..)| project);
+        let of_volumes = self.indexes.deleted_volumes.iter().map(|(project, ..)| project);
+        of_vms.chain(of_volumes).collect()
+    }
+
+    /// Refuses to undelete something of a project that no longer exists.
+    pub(crate) fn ensure_project_for_undelete(&self, project: &Name) -> Result<(), Rejected> {
+        if self.projects.contains_key(project) {
+            return Ok(());
+        }
+
+        let message = format!(
+            "project {project} was deleted; create it again with `novacron project create {project}`"
+        );
+        Err(Rejected::new(Reason::NotFound, message))
+    }
+
+    /// Whether a deleted VM was in a group. Rollouts leave many of these, so they are purged first, and hold no address.
+    pub(crate) fn is_deleted_member(&self, id: VmId) -> bool {
+        let member = self.deleted_vms.get(&id).and_then(|row| row.vm.group.as_ref());
+        self.has(Feature::LastingUndelete) && member.is_some_and(|member| !member.protected)
     }
 
     /// Whether a VM that can be undeleted needs the image.

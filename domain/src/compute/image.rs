@@ -7,7 +7,7 @@ mod retirement;
 mod size;
 
 pub use command::ImageCommand;
-pub(crate) use retirement::{delete_retired, project_deleted};
+pub(crate) use retirement::{delete_retired, project_deleted, return_to_project};
 pub(crate) use size::allocate_image_disks;
 
 use std::{collections::BTreeSet, sync::Arc};

@@ -11,7 +11,7 @@ use crate::{
     canary, cloud_migration, cluster, conditional, cost, credential, data_key, deleted_vm, host,
     image, instance, issuer, location, lock, maintenance, member, migration_policy,
     name::Name,
-    network, node, operation,
+    network, node, operation, orphan,
     principal::Access,
     project, provider, region,
     rejected::Rejected,
@@ -270,7 +270,7 @@ commands! {
     // An undelete admits each row that the deleted VM has kept.
     DeletedVm(deleted_vm::DeletedVmCommand) since 6 writes [
         deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network,
-        network::Address
+        network::Address, image::Image
     ],
     // A conversion gives addresses to VMs, and can be refused for each.
     Network(network::NetworkCommand) since 6 writes [network::Network, vm::Vm, project::Project],
@@ -304,6 +304,10 @@ commands! {
         maintenance::Maintenance, operation::Operation, node::Node
     ],
     Shutdown(shutdown::ShutdownCommand) since 7 writes [shutdown::Shutdown, operation::Operation],
+    // Disks that hosts have found change their owners, or get new ones, which admission can refuse.
+    Orphan(orphan::OrphanCommand) since 8 writes [
+        host::Host, vm::Vm, volume::Volume, snapshot::Snapshot, image::Image, network::Network
+    ],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

@@ -91,3 +91,6 @@ pub fn flag<'a>(state: &State, labels: &'a Labels, key: &str) -> Option<&'a str>
 pub fn required_feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
     keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
 }
+
+/// The label of the VMs that the provider for Terraform manages, with its value.
+pub const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");

@@ -170,7 +170,7 @@ fn subject_vm<'a>(state: &'a State, row: &Advice) -> Option<&'a Arc<Vm>> {
 /// Whether Terraform manages the VM. Its next run would reverse the advice.
 fn is_managed_elsewhere(state: &State, row: &Advice) -> bool {
     let mut labels = subject_vm(state, row).into_iter().flat_map(|vm| &vm.spec.labels);
-    labels.any(|(key, value)| key.as_str() == "managed-by" && value == "terraform")
+    labels.any(|(key, value)| (key.as_str(), value.as_str()) == crate::label::MANAGED_BY)
 }
 
 fn anti_affinity<'a>(state: &'a State, row: &Advice) -> impl Iterator<Item = &'a Labels> + use<'a> {

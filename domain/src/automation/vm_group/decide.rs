@@ -6,7 +6,7 @@ use super::{
     ManualCount, Rollout, Rules, Template, VmGroup, budget, kept, member, scale, template,
 };
 use crate::{
-    Draft, Revision,
+    Draft, Feature, Revision,
     id::{VmGroupId, VmId},
     label, limit,
     name::Name,
@@ -271,7 +271,8 @@ pub(super) fn delete(
             let row = vm::find_vm(draft, vm, None)?;
             kept::keep(draft, &row);
         } else {
-            scale::delete(draft, vm, !stays)?;
+            let now = !stays && !draft.state().has(Feature::LastingUndelete);
+            scale::delete(draft, vm, now)?;
         }
     }
     draft.delete::<VmGroup>(id);

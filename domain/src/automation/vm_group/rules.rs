@@ -43,6 +43,12 @@ pub enum Target {
 }
 
 impl Rules {
+    /// Whether a load or a schedule changes the count.
+    #[must_use]
+    pub const fn scales_automatically(&self) -> bool {
+        self.min < self.max && (self.target.is_some() || self.schedule.is_some())
+    }
+
     /// Creates rules with these bounds, and defaults for all other fields.
     #[must_use]
     pub const fn new(min: u32, max: u32) -> Rules {

@@ -9,7 +9,7 @@ use super::{
     step, template,
 };
 use crate::{
-    Draft,
+    Draft, Feature, State,
     id::{Digest, OperationId, VmId},
     limit,
     reconcile::reconcile,
@@ -124,7 +124,22 @@ pub(super) fn delete(draft: &mut Draft, id: VmId, now: bool) -> Result<(), Rejec
 
 /// Deletes a member that is due. If it is being cloned or the queue is full, the next tick tries again.
 pub(super) fn try_delete(draft: &mut Draft, id: VmId) {
-    let _ = delete(draft, id, true);
+    let state = draft.state();
+    let now = !state.has(Feature::LastingUndelete) || is_scaled_in(state, id);
+    let _ = delete(draft, id, now);
+}
+
+/// Whether a member leaves only because the load or the schedule needs fewer. A group may shrink daily, and kept disks
+/// would keep hosts from sleeping. Any other cause may be a user's mistake, even a failed health check.
+fn is_scaled_in(state: &State, id: VmId) -> bool {
+    let Some((vm, member)) = state.group_member(id) else { return false };
+    let Some(group) = state.group_of(vm) else { return false };
+
+    group.rules.scales_automatically()
+        && group.manual.is_none()
+        && member.version == group.template.version
+        && member.health == Health::Healthy
+        && state.group_members(group.id).count() <= group.rules.max as usize
 }
 
 /// Deletes drained members, renews budgets, and ends manual counts and trials.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{DeletedVm, Stage};
 use crate::{
-    Draft,
+    Draft, Feature,
     disk::{CopyLocation, DiskOwner, DiskPlace},
     id::{HostId, ImageId},
     limit,
@@ -97,13 +97,14 @@ fn rows_where(draft: &Draft, predicate: impl Fn(&DeletedVm) -> bool) -> Vec<Arc<
     draft.state().deleted_vms.values().filter(|row| predicate(row)).cloned().collect()
 }
 
-/// Purges the deleted VMs of a deleted project, and takes them out of it.
+/// Takes the deleted VMs out of a deleted project. Before protocol 8 it also purges them.
 pub(crate) fn project_deleted(draft: &mut Draft, project: &Name) {
     for row in rows_where(draft, |row| row.project() == Some(project)) {
         let row = DeletedVm { project_deleted: true, ..DeletedVm::clone(&row) };
-        match row.stage {
-            Stage::Purged => draft.put(row),
-            Stage::Retained | Stage::OnHold => abandon(draft, &row),
+        if row.stage == Stage::Purged || draft.state().has(Feature::LastingUndelete) {
+            draft.put(row);
+        } else {
+            abandon(draft, &row);
         }
     }
 }

@@ -42,6 +42,15 @@ pub(crate) fn retention_for(state: &State, vm: &Vm) -> Option<Retention> {
     is_retained.then_some(Retention { host: host.id, requested: state.revision() })
 }
 
+impl State {
+    /// Whether a VM has disks that a deletion could not keep.
+    #[must_use]
+    pub fn is_deletion_final(&self, vm: &Vm) -> bool {
+        self.instance_of(vm.id).is_some_and(|instance| may_have_data(vm, instance))
+            && retention_for(self, vm).is_none()
+    }
+}
+
 /// Whether the host retains the VM's files. One that is powered off cannot, unless it still has them from an earlier
 /// deletion.
 fn can_retain(host: &Host, vm: &Vm) -> bool {
@@ -128,7 +137,8 @@ fn enforce_project_limit(draft: &mut Draft, project: &Name) {
         return;
     }
     let retained = state.deleted_vms_in(project).filter(|row| row.stage == Stage::Retained);
-    if let Some(oldest) = retained.min_by_key(|row| row.deleted).cloned() {
+    let oldest = retained.min_by_key(|row| (!state.is_deleted_member(row.vm.id), row.deleted));
+    if let Some(oldest) = oldest.cloned() {
         purge(draft, &oldest, 0);
     }
 }

@@ -5,10 +5,12 @@
 
 use super::{first_owner, purge::purge};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     disk::{DiskOwner, DiskPlace},
     host::{FileSystemUsage, Host},
-    limit, volume,
+    limit,
+    principal::Principal,
+    volume,
 };
 
 /// How long purged disks count as free space, milliseconds. Until its host reports the new usage, the old report would
@@ -62,42 +64,95 @@ impl State {
     /// Whether a place needs the space of its deleted VMs, if `incoming_mib` are about to be written there.
     fn needs_space(&self, place: DiskPlace, incoming_mib: u64) -> bool {
         let index = &self.indexes.deleted_vms;
-        let is_low = |usage: FileSystemUsage| {
-            let reserve_mib = usage.size_mib / 100 * limit::DELETED_VMS_FREE_PERCENT_MIN;
-            usage.free_mib.saturating_add(index.purged_mib.of(&place)) < reserve_mib + incoming_mib
+        let usage = self.usage_in(place);
+        let reserve_mib =
+            usage.map_or(0, |usage| usage.size_mib / 100 * limit::DELETED_VMS_FREE_PERCENT_MIN);
+        let retained_mib = index.retained_mib.of(&place);
+
+        let free_mib =
+            usage.map(|usage| usage.free_mib.saturating_add(index.purged_mib.of(&place)));
+        let lacks_free = |needed_mib| free_mib.is_some_and(|mib| mib < needed_mib);
+        let lacks_unallocated =
+            |needed_mib| self.unallocated_mib(place).is_some_and(|mib| mib < needed_mib);
+        if !self.has(Feature::LastingUndelete) {
+            return lacks_unallocated(retained_mib) || lacks_free(reserve_mib + incoming_mib);
+        }
+
+        // The size of a thin disk, also of an incoming one, does not say how much will be written. In a thick pool it
+        // does, and the space must be free before the disk is created.
+        let is_thick = place.pool().is_some_and(|pool| self.is_thick_pool(pool));
+        lacks_free(reserve_mib) || (is_thick && lacks_unallocated(retained_mib + reserve_mib))
+    }
+
+    fn places_that_need_space(&self) -> impl Iterator<Item = DiskPlace> {
+        let places = self.indexes.deleted_vms.retained_mib.keys().copied();
+        places.filter(|place| self.needs_space(*place, 0))
+    }
+
+    /// The deleted VM or volume in a place that is purged next: the oldest, but members of groups first.
+    fn next_to_purge(&self, place: DiskPlace) -> Option<DiskOwner> {
+        let owners = || {
+            let from = (place, Revision::ZERO, first_owner());
+            let rows = self.indexes.deleted_vms.by_place.range(from..);
+            rows.take_while(move |(at, ..)| *at == place).map(|(.., owner)| *owner)
         };
-        self.unallocated_mib(place).is_some_and(|mib| mib < index.retained_mib.of(&place))
-            || self.usage_in(place).is_some_and(is_low)
+        let member = owners()
+            .find(|owner| matches!(owner, DiskOwner::Vm(id) if self.is_deleted_member(*id)));
+        member.or_else(|| owners().next())
+    }
+
+    /// The deleted VMs and volumes that the next ticks purge for their space, at most [`limit::BATCH_MAX`] in each place.
+    #[must_use]
+    pub fn purges_for_space(&self) -> Vec<DiskOwner> {
+        let places: Vec<_> = self.places_that_need_space().collect();
+        if places.is_empty() {
+            return Vec::new();
+        }
+
+        // The draft is dropped, so its author does not matter.
+        let mut draft = Draft::new(self.clone(), Principal::Founder, self.last_wall_ms);
+        let mut owners = Vec::new();
+        for place in places {
+            let purged = std::iter::from_fn(|| purge_next(&mut draft, place, 0));
+            owners.extend(purged.take(limit::BATCH_MAX));
+        }
+        owners
     }
 }
 
 /// Purges the oldest deleted VMs and volumes in each place that needs their space.
 pub(crate) fn reclaim_space(draft: &mut Draft) {
-    let state = draft.state();
-    let places = state.indexes.deleted_vms.retained_mib.keys().copied();
-    let places = places.filter(|place| state.needs_space(*place, 0));
+    let places = draft.state().places_that_need_space();
     for place in places.take(limit::BATCH_MAX / PURGES_PER_PLACE_MAX).collect::<Vec<_>>() {
         make_room(draft, place, 0);
     }
 }
 
-/// Purges the oldest deleted VMs and volumes in a place until `incoming_mib` fit there.
+/// Purges the oldest deleted VMs and volumes in a place while it needs their space. `incoming_mib` count only before
+/// protocol 8.
 pub(crate) fn make_room(draft: &mut Draft, place: DiskPlace, incoming_mib: u64) {
     for _ in 0..PURGES_PER_PLACE_MAX {
-        let state = draft.state();
-        let mut rows =
-            state.indexes.deleted_vms.by_place.range((place, Revision::ZERO, first_owner())..);
-        let oldest = rows.next().filter(|(at, ..)| *at == place);
-        let oldest = oldest.filter(|_| state.needs_space(place, incoming_mib));
-        let Some(&(.., owner)) = oldest else { return };
-
-        let until_ms = state.now_ms + USAGE_REPORT_DELAY_MS;
-        match owner {
-            DiskOwner::Volume(id) => volume::purge(draft, id, until_ms),
-            DiskOwner::Vm(id) => {
-                let Some(row) = state.deleted_vms.get(&id).cloned() else { return };
-                purge(draft, &row, until_ms);
-            }
+        if purge_next(draft, place, incoming_mib).is_none() {
+            return;
         }
     }
+}
+
+/// Purges one deleted VM or volume if the place needs its space, and returns it.
+fn purge_next(draft: &mut Draft, place: DiskPlace, incoming_mib: u64) -> Option<DiskOwner> {
+    let state = draft.state();
+    if !state.needs_space(place, incoming_mib) {
+        return None;
+    }
+
+    let owner = state.next_to_purge(place)?;
+    let until_ms = state.now_ms + USAGE_REPORT_DELAY_MS;
+    match owner {
+        DiskOwner::Volume(id) => volume::purge(draft, id, until_ms),
+        DiskOwner::Vm(id) => {
+            let row = state.deleted_vms.get(&id)?.clone();
+            purge(draft, &row, until_ms);
+        }
+    }
+    Some(owner)
 }

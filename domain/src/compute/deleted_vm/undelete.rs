@@ -4,11 +4,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{DeletedVm, Stage};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::{Copies, DiskOwner, DiskPlace, Layer},
     hooks,
     host::{Capability, Host},
     id::{InstanceId, OperationId, VolumeId},
+    image,
     instance::{self, Instance, PlacementProposal, placement_refusal},
     limit,
     name::Name,
@@ -19,7 +20,7 @@ use crate::{
     rejected::{Reason, Rejected},
     snapshot::Snapshot,
     state::CHANGE_COUNT_GAP,
-    vm::{self, Desired, NewVm, Origin, Restarts, Vm, VmSpec},
+    vm::{self, Desired, Failover, NewVm, Origin, Restarts, Vm, VmSpec},
     volume::{self, Attachment, Volume},
 };
 
@@ -32,6 +33,11 @@ pub(super) fn begin(
     instance: InstanceId,
 ) -> Result<(), Rejected> {
     let old = &*row.vm;
+    draft.state().ensure_project_for_undelete(&old.project)?;
+    for id in row.images() {
+        image::return_to_project(draft, id, &old.project);
+    }
+
     let name = name.unwrap_or_else(|| old.name.clone());
     // The message names no host, because members of the project read it.
     let refuse = |reason: &str| {
@@ -68,16 +74,31 @@ pub(super) fn begin(
     vm::ensure_disks_allowed(draft.state(), &vm, disks)?;
     let place = PlacementProposal { vm: vm.id, instance, host: host.id };
     draft.add_effect(Effect::Undeleted(place, row.stage == Stage::OnHold));
+    if row.stage == Stage::OnHold {
+        draft.add_effect(Effect::CompareDisks(host.id));
+    }
     draft.reply_object("vm", vm.id);
     Ok(())
 }
 
 /// Drops an end that has passed, which would delete the VM again at once. Also drops the addresses and ports that were
-/// taken since: the user cannot change a deleted VM's spec, and they must not keep the user from the disks.
+/// taken since, and deleted CDs: the user cannot change a deleted VM's spec, and they must not keep the user from the
+/// disks.
 fn spec_for_undelete(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
     let mut spec = VmSpec::clone(&vm.spec);
     spec.until_wall_ms = spec.until_wall_ms.filter(|end| *end > draft.wall_ms());
     network::drop_unavailable(draft, vm, &mut spec);
+
+    let state = draft.state();
+    if state.has(Feature::LastingUndelete) {
+        for drive in &mut spec.cdroms {
+            drive.take_if(|image| state.image_in(&vm.project, image).is_none());
+        }
+        // A user undeletes a member of a group for its disks, which `rebuild` would give up.
+        if vm.group.is_some() && spec.failover == Failover::Rebuild {
+            spec.failover = Failover::Stay;
+        }
+    }
     Arc::new(spec)
 }
 

@@ -100,14 +100,19 @@ pub(super) fn free_name(draft: &mut Draft, old: &Image) -> Result<(), Rejected> 
         return Err(Rejected::new(Reason::NameTaken, message));
     }
 
+    let name = spare_name(state, old);
+    draft.put(Image { name, ..old.clone() });
+    Ok(())
+}
+
+/// Returns an unused name for a retired image whose own name another image needs.
+fn spare_name(state: &State, old: &Image) -> Name {
     let is_taken = |name: &Name| match &old.project {
         Some(project) => state.image_in(project, name).is_some(),
         None => state.image_named(name).is_some(),
     };
     let wanted = format!("{}-retired", limit::truncate_to(old.name.as_str(), 48));
-    let name = Name::unused(&wanted, is_taken);
-    draft.put(Image { name, ..old.clone() });
-    Ok(())
+    Name::unused(&wanted, is_taken)
 }
 
 /// Deletes the retired images that nothing needs, a bounded number per call.
@@ -121,13 +126,40 @@ pub(crate) fn delete_retired(draft: &mut Draft) {
     }
 }
 
-/// Deletes the retired images of a deleted project. Only its deleted VMs can have needed them.
+/// Deletes the retired images of a deleted project. An image that a deleted VM needs moves to a
+/// [`placeholder_project`] instead.
 pub(crate) fn project_deleted(draft: &mut Draft, project: &Name) {
     let state = draft.state();
     let retired = state.indexes.retired_images.iter().filter_map(|id| state.images.get(id));
     let own = retired.filter(|image| image.project() == Some(project));
 
-    for id in own.map(|image| image.id).collect::<Vec<_>>() {
-        remove(draft, id);
+    for image in own.cloned().collect::<Vec<_>>() {
+        if draft.state().is_image_of_deleted_vm(image.id) {
+            let project = Some(placeholder_project(image.id));
+            draft.put(Image { project, ..Image::clone(&image) });
+        } else {
+            remove(draft, image.id);
+        }
     }
+}
+
+/// The owner of an image that has outlived its project. No such project exists. Without an owner the image would be
+/// shared, and with the old one a new project of that name could read it.
+fn placeholder_project(image: ImageId) -> Name {
+    Name::unused(&format!("deleted-{image}"), |_| false)
+}
+
+/// Gives an image that has outlived its project to the project of an undeleted VM.
+pub(crate) fn return_to_project(draft: &mut Draft, id: ImageId, project: &Name) {
+    let state = draft.state();
+    let Some(old) = state.images.get(&id).filter(|image| image.retired) else { return };
+    if old.project != Some(placeholder_project(id)) {
+        return;
+    }
+
+    let mut image = Image { project: Some(project.clone()), ..Image::clone(old) };
+    if state.image_in(project, &image.name).is_some() {
+        image.name = spare_name(state, &image);
+    }
+    draft.put(image);
 }

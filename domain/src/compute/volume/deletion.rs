@@ -7,7 +7,6 @@ use super::{
 };
 use crate::{
     Draft, Feature, Revision,
-    deleted_vm::Stage,
     disk::{Copies, DiskOwner},
     id::{VmId, VolumeId},
     name::Name,
@@ -85,19 +84,15 @@ pub(super) fn put_or_delete(draft: &mut Draft, volume: Volume) {
     }
 }
 
-/// Purges the deleted volumes of a deleted project, and takes those that wait for removal out of it.
+/// Takes the deleted volumes out of a deleted project, without purging them.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::OrphanedVolumes) {
         return;
     }
 
     for row in draft.state().volumes_with_retention(project).cloned().collect::<Vec<_>>() {
-        // The files of a volume on hold may be in use, and are left where they are.
-        if row.stage() == Some(Stage::OnHold) {
-            draft.delete::<Volume>(row.id);
-        } else {
+        if !row.project_deleted {
             draft.put(Volume { project_deleted: true, ..Volume::clone(&row) });
-            retention::purge(draft, row.id, 0);
         }
     }
 

@@ -72,7 +72,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Volume>, new: Option<&Volu
     let indexes = &mut state.indexes;
     let entry = |row: &Volume| {
         let deleted = row.retention?.deleted;
-        Some((row.project()?.clone(), row.name.clone(), deleted, row.id))
+        Some((row.project.clone(), row.name.clone(), deleted, row.id))
     };
     shift(&mut indexes.deleted_volumes, old.and_then(entry), new.and_then(entry));
     indexes
@@ -81,7 +81,8 @@ pub(super) fn reindex(state: &mut State, old: Option<&Volume>, new: Option<&Volu
 }
 
 impl State {
-    /// The volumes of a project that can be undeleted: by name, then the oldest deletion first.
+    /// The volumes of a project that can be undeleted: by name, then the oldest deletion first. This includes those
+    /// of a deleted project with that name.
     pub fn deleted_volumes_in(&self, project: &Name) -> impl Iterator<Item = &Arc<Volume>> {
         self.volumes_with_retention(project).filter(|row| row.can_be_undeleted())
     }
@@ -163,6 +164,8 @@ pub(super) fn undelete(
 ) -> Result<(), Rejected> {
     let state = draft.state();
     let old = find_deleted(state, id)?;
+    state.ensure_project_for_undelete(&old.project)?;
+
     let name = name.unwrap_or_else(|| old.name.clone());
     if state.volume_named(&old.project, &name).is_some() {
         let message = format!(
@@ -172,7 +175,13 @@ pub(super) fn undelete(
         return Err(Rejected::new(Reason::NameTaken, message));
     }
 
-    let new = Volume { name, deleting: false, retention: None, ..Volume::clone(&old) };
+    let new = Volume {
+        name,
+        deleting: false,
+        retention: None,
+        project_deleted: false,
+        ..Volume::clone(&old)
+    };
     project::check_row_limit::<Volume>(draft, Some(&new.project), "volumes", limit::VOLUMES_MAX)?;
     project::check_volume_quota(state, &new)?;
     if let Some((pool, pool_id)) = new.pool_with_id() {

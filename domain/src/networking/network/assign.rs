@@ -277,8 +277,9 @@ fn take_new(
             ranges.flat_map(move |range| without_allowed(state, vm, (number, *prefix), range))
         });
         let found = candidates.into_iter().find(|ipv4| {
+            let holders = || state.indexes.networks.former_holders(number, *ipv4);
             is_free(state, vm, requests, network, *ipv4)
-                && !state.indexes.networks.is_retained(number, *ipv4)
+                && holders().all(|holder| state.is_deleted_member(holder))
                 && !allowed.iter().any(|prefix| prefix.contains(*ipv4))
         });
         if let Some(ipv4) = found {

@@ -133,9 +133,13 @@ impl NetworkIndex {
         })
     }
 
-    /// Whether a VM that can be undeleted had this address.
-    pub(super) fn is_retained(&self, network: NetworkNumber, address: Ipv4Addr) -> bool {
-        inside(&self.retained, network, address.into()).next().is_some()
+    /// The VMs that can be undeleted, and had this address.
+    pub(super) fn former_holders(
+        &self,
+        network: NetworkNumber,
+        address: Ipv4Addr,
+    ) -> impl Iterator<Item = VmId> {
+        inside(&self.retained, network, address.into()).map(|(_, vm)| vm)
     }
 
     pub(super) fn users_of(&self, network: ProjectKey) -> impl Iterator<Item = VmId> {

@@ -56,8 +56,11 @@ impl Receiver {
     pub(super) fn purge_older_volumes(&self, draft: &mut Draft, offer: &Offer) -> bool {
         let rows =
             offer.volumes.iter().filter_map(|offered| draft.state().volumes.get(&offered.id));
-        let rows =
-            rows.filter(|row| row.project == self.project && row.stage() == Some(Stage::Retained));
+        let rows = rows.filter(|row| {
+            row.project == self.project
+                && !row.project_deleted
+                && row.stage() == Some(Stage::Retained)
+        });
         let ids: Vec<_> = rows.map(|row| row.id).collect();
 
         for id in &ids {

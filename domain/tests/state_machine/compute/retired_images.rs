@@ -116,7 +116,7 @@ fn same_content_puts_it_back_and_other_content_waits_for_its_vms() {
 }
 
 #[test]
-fn retired_image_is_deleted_with_its_project() {
+fn retired_image_outlives_its_project_only_for_deleted_vms() {
     let mut world = capable_cluster();
     let red = || name("red");
     world.apply_as_admin(Command::Project(ProjectCommand::Create { name: red() })).unwrap();
@@ -138,5 +138,13 @@ fn retired_image_is_deleted_with_its_project() {
     assert!(world.state.images[&id(2)].retired);
 
     world.apply_as_admin(Command::Project(ProjectCommand::Delete { name: red() })).unwrap();
+    world.apply_as_admin(Command::Project(ProjectCommand::Create { name: red() })).unwrap();
+    assert_eq!(world.state.image_in(&red(), &name("tiny")).unwrap().id, id(1), "the shared one");
+
+    let mut undeleted = world.clone();
+    undelete(&mut undeleted, None).unwrap();
+    assert_eq!(undeleted.state.image_in(&red(), &name("tiny-retired")).unwrap().id, id(2));
+
+    world.tick(novacron_domain::limit::DELETED_VM_RETENTION_MS);
     assert!(!world.state.images.contains_key(&id(2)));
 }

@@ -13,9 +13,11 @@ use novacron_domain::{
     instance::{Action, EndReason, InstanceCommand, ObservedState, Report, StrayAction},
     limit::DELETED_VM_RETENTION_MS,
     operation::{OperationCommand, Status},
+    pool::{PoolKind, PoolState},
     project::{ProjectCommand, Quota},
     rejected::{Reason, Rejected},
     snapshot::RollbackCoverage,
+    table::Resource,
     vm::{Desired, Disk, Failover, Network, Nic, Phase, VmCommand, VmSpec, awaits_failover},
     volume::VolumeCommand,
 };
@@ -279,7 +281,10 @@ fn new_project_does_not_see_the_deleted_vms_of_an_old_one() {
     assert_eq!(world.state.deleted_vms_in(&red()).count(), 1);
     world.apply_as_admin(Command::Project(ProjectCommand::Delete { name: red() })).unwrap();
     world.apply_as_admin(Command::Project(ProjectCommand::Create { name: red() })).unwrap();
-    assert_eq!(world.state.deleted_vms_in(&red()).count(), 0);
+    assert_eq!(world.state.deleted_vms[&vm].project(), None);
+    assert_eq!(remove_files(&mut world), []);
+
+    wait(&mut world, DELETED_VM_RETENTION_MS);
     assert_eq!(remove_files(&mut world), [on_host(DiskOwner::Vm(vm))]);
 }
 
@@ -288,8 +293,8 @@ fn oldest_deleted_vms_are_purged_when_their_space_is_needed() {
     // A new VM's disk and the reported free space, MiB, and the VMs that can still be undeleted.
     let cases: [(u32, u64, &[&str]); 5] = [
         (4_000, 5_000, &["vm1", "vm2"]),
-        (4_001, 5_000, &["vm1"]),
-        (7_001, 5_000, &[]),
+        (4_001, 5_000, &["vm1", "vm2"]),
+        (7_001, 5_000, &["vm1", "vm2"]),
         (1, 1_000, &["vm1", "vm2"]),
         (1, 999, &["vm1"]),
     ];
@@ -304,6 +309,35 @@ fn oldest_deleted_vms_are_purged_when_their_space_is_needed() {
             remove_files(&mut world);
         }
         assert_eq!(listed(&world), expected, "{disk_mib} {free_mib}");
+    }
+}
+
+#[test]
+fn only_a_thick_pool_purges_for_the_size_of_a_new_disk_and_that_is_foreseen() {
+    let in_pool = |size_mib| VmSpec { pool: Some(name("fast")), ..with_disk(size_mib) };
+    for (kind, disk_mib, is_purged) in [
+        (PoolKind::Ceph, 9_000, false),
+        (PoolKind::Lvm, 6_000, false),
+        (PoolKind::Lvm, 6_001, true),
+    ] {
+        let mut world = with_vm(&in_pool(3_000));
+        delete(&mut world, 1, false);
+        let space = DiskUsage {
+            pools: [(id(7), FileSystemUsage { size_mib: 10_000, free_mib: 7_000 })].into(),
+            states: [(id(7), PoolState { kind, ..PoolState::default() })].into(),
+            ..DiskUsage::default()
+        };
+        let fence = world.state.hosts[&id(1)].fence;
+        world
+            .apply_as_node(Command::Host(HostCommand::Space { host: id(1), fence, space }))
+            .unwrap();
+
+        create(&mut world, 2, in_pool(disk_mib));
+        let expected = Vec::from_iter(is_purged.then_some(DiskOwner::Vm(id(1))));
+        assert_eq!(world.state.purges_for_space(), expected, "{kind:?} {disk_mib}");
+
+        world.tick(1_000);
+        assert_eq!(listed(&world).is_empty(), is_purged, "{kind:?} {disk_mib}");
     }
 }
 

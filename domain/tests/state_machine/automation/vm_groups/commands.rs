@@ -148,14 +148,41 @@ fn member_cannot_differ_from_its_template_until_it_is_a_single_vm() {
     ]);
 }
 
+/// Rules under which the load decides the count.
+fn by_load(min: u32, max: u32) -> Rules {
+    Rules { target: Some("cpu=90".parse().unwrap()), ..rules(min, max) }
+}
+
 #[test]
-fn only_members_that_a_user_deleted_can_be_undeleted() {
+fn members_that_an_edit_removes_can_be_undeleted() {
+    for (edit, expected) in
+        [(set_rules(by_load(1, 2)), 1), (roll_out(own("new")), 3), (delete(false), 3)]
+    {
+        let cluster = check([
+            With(|cluster| {
+                for host in 1..=3 {
+                    set_opt_ins(&mut cluster.world, host, &[Capability::Undelete]);
+                }
+            }),
+            Do(create(spec(), by_load(1, 3))),
+            Needs(3),
+            Do(edit),
+            Wait(30),
+            Wait(30),
+            Wait(30),
+        ]);
+        assert_eq!(cluster.world.state.deleted_vms.len(), expected);
+    }
+}
+
+#[test]
+fn members_that_a_lower_load_removes_cannot_be_undeleted() {
     let (vm, operation, instance) = (id(1), id(9), id(9));
     let undelete =
         DeletedVmCommand::Undelete { vm, name: None, stopped: false, operation, instance };
     let cluster = check([
         With(|it| (1..=3).for_each(|n| set_opt_ins(&mut it.world, n, &[Capability::Undelete]))),
-        Do(create(spec(), rules(1, 2))),
+        Do(create(spec(), by_load(1, 2))),
         Needs(2),
         Needs(1),
         Wait(30),
