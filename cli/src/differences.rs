@@ -58,13 +58,23 @@ impl Tracked {
 impl Session {
     /// Reads an object before a change. [`Session::finish`] then prints its differences, or that it is unchanged.
     pub(crate) async fn track(&self, kind: &str, key: &[(&str, &str)]) {
-        let has_messages = !self.output.is_structured() && self.output.format != Format::Name;
-        let Some(kind) = Kind::named(kind).filter(|_| has_messages) else { return };
+        let Some(kind) = Kind::named(kind).filter(|_| self.has_messages()) else { return };
         let key: Values =
             key.iter().map(|&(name, value)| (name.to_owned(), value.into())).collect();
 
         let before = self.read_object(kind, &key).await;
         *self.tracked() = before.map(|before| Tracked { kind, key, before, notes: Vec::new() });
+    }
+
+    /// Prints a changed value that [`Session::track`] cannot read.
+    pub(crate) fn print_difference(&self, label: &str, old: &str, new: &str) {
+        if old != new && self.has_messages() {
+            eprintln!("  {}", plain(&format!("{label}: {old} → {new}")));
+        }
+    }
+
+    fn has_messages(&self) -> bool {
+        !self.output.is_structured() && self.output.format != Format::Name
     }
 
     /// Adds a line to the differences, for a change that reading the object does not show.

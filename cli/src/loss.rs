@@ -66,6 +66,22 @@ impl Session {
         Ok(())
     }
 
+    /// Like `change!`, for a call with its own timeout or retries. `send` makes the call with the given mutation.
+    pub(crate) async fn change_with<F>(
+        &self,
+        send: impl Fn(Option<v1::Mutation>) -> F,
+    ) -> Result<v1::Outcome>
+    where
+        F: Future<Output = Result<v1::Outcome, client::Error>>,
+    {
+        if self.confirm.is_interactive() {
+            let dry_run = send(self.mutation(true).await?).await?;
+            self.confirm_change(&dry_run, Question::IfLosses).await?;
+            self.warn_of(&dry_run);
+        }
+        Ok(send(self.mutation(false).await?).await?)
+    }
+
     /// Shows what a dry run has found, and asks once. Fails if the user does not agree.
     pub(crate) async fn confirm_change(
         &self,

@@ -191,8 +191,8 @@ impl Api {
         // Locks and new VMs are the most frequent changes. After a change of nodes, this one may get no more entries.
         let takes_nothing = matches!(command, Command::Lock(_) | Command::Node(_));
         let mut before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
-        if let Command::Vm(VmCommand::Create { project, name, .. }) = &command {
-            before = before.filter(|view| view.has_vm_group(project, name));
+        if let Command::Vm(VmCommand::Create { project, name, spec, .. }) = &command {
+            before = before.filter(|view| spec.pool.is_some() || view.has_vm_group(project, name));
         }
         let mut outcome = v1::Outcome::from(self.store.propose(request, command).await?);
         if let Some(before) = before {

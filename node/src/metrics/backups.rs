@@ -63,6 +63,6 @@ pub(super) fn sample(state: &State) {
         }
         STORE_PROBLEM.set([store.name.to_string()], state.store_problem(store).is_some());
     }
-    let deleted = state.projects.keys().flat_map(|project| state.deleted_vms_in(project));
+    let deleted = state.deleted_vms.values().filter(|row| row.can_be_undeleted());
     DELETED_VMS.set::<&str>([], deleted.count());
 }

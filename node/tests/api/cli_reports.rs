@@ -121,6 +121,7 @@ async fn every_set_and_update_prints_its_differences() {
             "VM group pool",
             &["template.user data: changed"],
         ),
+        ("vm schedule web mon-fri 7-20", "VM web", &["schedule.times: - → mon-fri 7-20"]),
         ("volume resize data 2G", "volume data", &["size: 1G → 2G"]),
         ("firewall update pg --from project", "firewall pg", &["from: - → all"]),
         ("address update ip --vm db", "address ip", &["vm: - → db"]),

@@ -26,6 +26,7 @@ mod fault_env;
 mod harness;
 mod identity;
 mod identity_provider;
+mod kept_disks;
 mod lookups;
 mod manifests;
 mod money;

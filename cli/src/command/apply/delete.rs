@@ -63,9 +63,22 @@ async fn find_existing(session: &Session, objects: Vec<Described>) -> Result<Vec
     Ok(existing)
 }
 
+/// Whether an object is a snapshot of a VM that is deleted too. Deleted by itself it would be gone for good, but with
+/// its VM it can be undeleted.
+fn is_snapshot_of_listed_vm(entry: &Existing, all: &[Existing]) -> bool {
+    let (object, current) = entry;
+    let is_its_vm = |(other, vm): &Existing| {
+        other.kind.name == "vm"
+            && provision::text(vm, "project") == provision::text(current, "project")
+            && provision::text(vm, "name") == provision::text(current, "vm")
+    };
+    object.kind.name == "snapshot" && all.iter().any(is_its_vm)
+}
+
 /// Checks all deletions in their order. Returns their warnings, and the losses that outlast them.
 async fn check(session: &Session, existing: &[Existing]) -> Result<v1::Outcome> {
-    let calls = existing.iter().flat_map(|(object, current)| object.kind.deletion(current));
+    let separate = existing.iter().filter(|entry| !is_snapshot_of_listed_vm(entry, existing));
+    let calls = separate.flat_map(|(object, current)| object.kind.deletion(current));
     let mut checked = session.cluster().check(&calls.collect::<Vec<_>>()).await?;
 
     let is_deleted = |loss: &v1::Loss| {
@@ -76,14 +89,6 @@ async fn check(session: &Session, existing: &[Existing]) -> Result<v1::Outcome> 
         })
     };
     checked.losses.retain(|loss| loss.what == "undelete" || !is_deleted(loss));
-
-    // Nothing can be brought back into a project that is deleted too.
-    let is_project_deleted = |project: &str| {
-        existing.iter().any(|(object, _)| object.kind.name == "project" && object.name() == project)
-    };
-    checked
-        .warnings
-        .retain(|warning| warning.what != "disks" || !is_project_deleted(&warning.project));
     Ok(checked)
 }
 
@@ -111,7 +116,9 @@ pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
         session.confirm.ask(&format!("Delete {names}, with their disks?")).await?;
     }
 
-    for (object, planned) in &existing {
+    for (object, planned) in
+        existing.iter().filter(|entry| !is_snapshot_of_listed_vm(entry, &existing))
+    {
         let (kind, cluster) = (object.kind, session.cluster());
         // An earlier deletion may have taken it along.
         let Some(current) = cluster.read(kind, planned).await? else { continue };

@@ -31,6 +31,7 @@ pub struct NewVolume {
     #[arg(long)]
     delete_with_vm: bool,
     /// Encrypt the volume. The cluster needs a data key: see `novacron secret init`.
+    /// If the cluster is lost, only a cluster backup and the recovery key together open it.
     #[arg(long)]
     encrypt: bool,
 }
@@ -46,6 +47,7 @@ pub struct Destination {
     #[arg(long, conflicts_with = "to")]
     to_host: bool,
     /// Encrypt the copy. Without another option, it is written where the original is.
+    /// If the cluster is lost, only a cluster backup and the recovery key together open it.
     #[arg(long)]
     pub(crate) encrypt: bool,
 }
@@ -258,24 +260,26 @@ pub(crate) async fn attach(
     volume: String,
 ) -> Result<()> {
     let done = format!("volume {volume} attached");
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
-    let call =
+    let request = v1::AttachVolumeRequest { mutation: None, project, volume, vm };
+    let call = session.change_with(|mutation| {
+        let request = v1::AttachVolumeRequest { mutation, ..request.clone() };
         session.client.call_when_idle(request, patience(session), async |channel, request| {
             VolumesClient::new(channel).attach_volume(request).await
-        });
+        })
+    });
     session.finish(&done, Some(call.await?)).await
 }
 
 /// Detaches a volume from its VM.
 pub(crate) async fn detach(session: &Session, project: String, volume: String) -> Result<()> {
     let done = format!("volume {volume} detached");
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::DetachVolumeRequest { mutation, project, volume, for_deletion: false };
-    let call =
+    let request = v1::DetachVolumeRequest { mutation: None, project, volume, for_deletion: false };
+    let call = session.change_with(|mutation| {
+        let request = v1::DetachVolumeRequest { mutation, ..request.clone() };
         session.client.call_when_idle(request, patience(session), async |channel, request| {
             VolumesClient::new(channel).detach_volume(request).await
-        });
+        })
+    });
     session.finish(&done, Some(call.await?)).await
 }
 

@@ -216,15 +216,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Power { price } => return host::power(session, price).await,
         Verb::Disk { provider, price }
         | Verb::Address { provider, price }
-        | Verb::Egress { provider, price } => {
-            let ExtraPrice { extra, unit, micros } = price;
-            let price = micros.map(|micros| format!("{} for {unit}", format_micros(micros)));
-            let price = price.unwrap_or_else(|| "its list price".to_owned());
-            let what = format!("{extra} at provider {provider} costs {price}");
-            let extra = extra.to_owned();
-            let request = v1::SetExtraPriceRequest { mutation: None, provider, extra, micros };
-            (what, change!(session, ProvidersClient, set_extra_price, request).await?)
-        }
+        | Verb::Egress { provider, price } => return set_extra(session, provider, price).await,
         Verb::Adjust { provider, percent } => {
             let what = match percent {
                 0 => format!("prices of provider {provider} are its list prices"),
@@ -252,18 +244,64 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             };
             (what, change!(session, ProvidersClient, set_price, request, question).await?)
         }
-        Verb::Currency { code, dollar } => {
-            let Some((code, dollar_micros)) = code.zip(dollar) else {
-                let request = v1::GetCurrencyRequest::default();
-                let currency = call!(session, ProvidersClient, get_currency, request).await?;
-                return session.output.row(&currency, COLUMNS);
-            };
-            let what = format!("a US dollar costs {} {code}", format_micros(dollar_micros));
-            let request = v1::SetCurrencyRequest { mutation: None, code, dollar_micros };
-            (what, change!(session, ProvidersClient, set_currency, request).await?)
-        }
+        Verb::Currency { code, dollar } => return currency(session, code.zip(dollar)).await,
     };
     session.finish(&what, Some(outcome)).await
+}
+
+async fn set_extra(session: &Session, provider: String, price: ExtraPrice) -> Result<()> {
+    let ExtraPrice { extra, unit, micros } = price;
+    let price = micros.map(|micros| format!("{} for {unit}", format_micros(micros)));
+    let price = price.unwrap_or_else(|| "its list price".to_owned());
+    let what = format!("{extra} at provider {provider} costs {price}");
+
+    let before = tariffs(session, &provider).await;
+    let request = v1::SetExtraPriceRequest {
+        mutation: None,
+        provider: provider.clone(),
+        extra: extra.to_owned(),
+        micros,
+    };
+    let outcome = change!(session, ProvidersClient, set_extra_price, request).await?;
+    session.finish(&what, Some(outcome)).await?;
+
+    let amounts = |tariff: &v1::Tariff| {
+        [
+            tariff.disk_micros_per_gib_month,
+            tariff.address_micros_per_hour,
+            tariff.egress_micros_per_gib,
+        ]
+        .map(format_micros)
+    };
+    for new in tariffs(session, &provider).await {
+        let Some(old) = before.iter().find(|old| old.region == new.region) else { continue };
+        for (from, to) in amounts(old).iter().zip(&amounts(&new)) {
+            session.print_difference(&new.region, from, to);
+        }
+    }
+    Ok(())
+}
+
+/// Ignores errors: the change itself reports a wrong name, and must not fail for the sake of its report.
+async fn tariffs(session: &Session, provider: &str) -> Vec<v1::Tariff> {
+    let request = v1::GetProviderRequest { provider: provider.to_owned(), ..Default::default() };
+    call!(session, ProvidersClient, get_provider, request).await.unwrap_or_default().tariffs
+}
+
+/// Shows the currency, or sets its code and the price of a dollar.
+async fn currency(session: &Session, wanted: Option<(String, u64)>) -> Result<()> {
+    let request = v1::GetCurrencyRequest::default();
+    let old = call!(session, ProvidersClient, get_currency, request).await?;
+    let Some((code, dollar_micros)) = wanted else { return session.output.row(&old, COLUMNS) };
+
+    let rate = format!("{} {code}", format_micros(dollar_micros));
+    let request = v1::SetCurrencyRequest { mutation: None, code, dollar_micros };
+    let outcome = change!(session, ProvidersClient, set_currency, request).await?;
+    session.finish(&format!("a US dollar costs {rate}"), Some(outcome)).await?;
+
+    let old_rate = format!("{} {}", format_micros(old.dollar_micros), old.code);
+    session.print_difference("a US dollar", &old_rate, &rate.to_ascii_uppercase());
+    Ok(())
 }
 
 #[cfg(test)]

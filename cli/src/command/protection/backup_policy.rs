@@ -192,6 +192,13 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         question = Question::Continue;
     }
 
+    if old.as_ref().is_some_and(|old| old.paused) && !policy.paused {
+        eprintln!(
+            "warning: backup policy {name} is paused, and `set` resumes it; `backup-policy update` keeps the pause"
+        );
+        question = Question::Continue;
+    }
+
     let mut request = v1::SetBackupPolicyRequest {
         mutation: None,
         backup_policy: name.clone(),

@@ -275,10 +275,12 @@ async fn create(session: &Session, new: NewStore) -> Result<()> {
     // An existing repository checks the password itself.
     request.secret = Some(new.secret.read_for(&new.url, !new.existing)?);
     request.url = new.url;
-    request.mutation = session.client.new_mutation().await?;
     let client = slow_client(session);
-    let response = client.call(request, async |channel, request| {
-        StoresClient::new(channel).create_store(request).await
+    let response = session.change_with(|mutation| {
+        let request = v1::CreateStoreRequest { mutation, ..request.clone() };
+        client.call(request, async |channel, request| {
+            StoresClient::new(channel).create_store(request).await
+        })
     });
     session.finish(&format!("store {} scanned", new.name), Some(response.await?)).await?;
     show_scan(session, &new.name).await
@@ -340,10 +342,12 @@ async fn update(session: &Session, change: StoreChange) -> Result<()> {
         session.note_difference("password or credentials: replaced");
     }
 
-    request.mutation = session.client.new_mutation().await?;
     let client = slow_client(session);
-    let response = client.call(request, async |channel, request| {
-        StoresClient::new(channel).update_store(request).await
+    let response = session.change_with(|mutation| {
+        let request = v1::UpdateStoreRequest { mutation, ..request.clone() };
+        client.call(request, async |channel, request| {
+            StoresClient::new(channel).update_store(request).await
+        })
     });
     session.finish(&format!("store {} updated", change.name), Some(response.await?)).await
 }

@@ -8,7 +8,6 @@ use domain::{
     id::BackupId,
     name::Name,
     rejected::{Reason, Rejected},
-    table::Resource,
     vm::Vm,
 };
 use proto::{convert, v1};
@@ -152,8 +151,24 @@ impl CallerView {
     pub(in crate::api) fn deleted_vms(&self, project: &Name) -> Vec<&DeletedVm> {
         let state = self.state();
         let rows = state.deleted_vms_in(project).map(|row| &**row);
-        // A deleted project of the same name may have left some.
-        rows.filter(|row| row.project() == Some(project) && self.sees_row(*row)).collect()
+        // Only a cluster role sees those that a deleted project of the same name has left.
+        rows.filter(|row| self.sees_row(*row)).collect()
+    }
+
+    /// Resolves the project of a list of deleted VMs or volumes, which may be deleted itself.
+    pub(in crate::api) fn projects_of_deleted(
+        &self,
+        text: &str,
+        page: Option<&v1::Page>,
+    ) -> Result<Vec<&Name>, Refused> {
+        let one = self.project_or_all(text)?;
+        let mut projects = self.state().projects_with_deleted_disks();
+        projects.retain(|name| one.as_ref().is_none_or(|one| one == *name));
+
+        if projects.is_empty() {
+            self.check_list(text, page)?;
+        }
+        Ok(projects.into_iter().collect())
     }
 
     /// A deleted VM by its id, or the one with this name that was deleted last.

@@ -2,6 +2,7 @@
 
 mod deletion;
 mod new_vm;
+mod purges;
 mod retention;
 mod scope;
 
@@ -86,9 +87,12 @@ impl CallerView {
             losses.extend(self.retention_loss(before, change));
             outcome.warnings.extend(self.warnings(before, change, &outcome.kind));
             if run == Run::Dry {
-                outcome.warnings.extend(self.announcements(before, change));
+                outcome.warnings.extend(self.announcements(before, change, &outcome.kind));
             }
         }
+
+        // This corrects announcements, so it follows them.
+        losses.extend(self.purges(before, &event.changes, outcome, run));
 
         losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
         let more = losses.len().saturating_sub(LOSSES_MAX);
@@ -280,7 +284,12 @@ fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Ve
         None
     };
 
-    let all = [("vms", shrinks), ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid))];
+    let disks = final_removals(after, old.1, new, shrinks.is_some());
+    let all = [
+        ("vms", shrinks),
+        ("vms", disks),
+        ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
+    ];
     let losses = all.into_iter().filter_map(|(what, predicate)| {
         Some(v1::Loss {
             kind: VmGroup::KIND.to_owned(),
@@ -291,4 +300,20 @@ fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Ve
         })
     });
     losses.collect()
+}
+
+/// Describes the members that a change of a group removes without keeping their disks.
+fn final_removals(state: &State, old: &VmGroup, new: &VmGroup, shrinks: bool) -> Option<String> {
+    let removes = shrinks || old.template.version != new.template.version;
+    let mut members = state.group_members(new.id);
+    if removes && members.any(|vm| state.is_deletion_final(vm)) {
+        return Some("removes VMs for good: their hosts cannot keep deleted disks".to_owned());
+    }
+
+    let rules = &new.rules;
+    let may_need_fewer = rules.min < old.rules.min
+        || rules.target != old.rules.target
+        || rules.schedule != old.rules.schedule;
+    let scales_in = may_need_fewer && rules.scales_automatically() && new.desired > rules.min;
+    scales_in.then(|| "removes for good the VMs that its load or schedule does not need".to_owned())
 }

@@ -103,6 +103,7 @@ async fn prices_are_entered_and_compared() {
             (r760, 4, "no host matches model=r760"),
             ("host label -l name:host- model=r760 country=DE", 0, "host host-0002 changed"),
             (r760, 0, "warning: power has no price yet"),
+            ("price power 0.20", 0, "a kWh: 0.00 → 0.20"),
             ("price power 0.30", 0, "a kWh costs 0.30"),
             ("price power", 0, "0.30"),
             (r760, 0, "2 hosts cost 0.4931/h (359.98/month) each; a VM with 4 CPUs and 16 GiB"),
@@ -116,6 +117,7 @@ async fn prices_are_entered_and_compared() {
             ("event list --kind host-price", 0, "host-0002"),
             ("price disk cloud 0.146", 0, "disk at provider cloud costs 0.146"),
             ("price address cloud 3.65/month", 0, "costs 0.005 for an hour"),
+            ("price egress cloud 0.5", 0, " → 0.50"),
             ("price egress cloud 0", 0, "costs 0.00 for a GiB"),
             ("provider get cloud", 0, "disk 0.146/month a GiB (set), address 0.005/h (set)"),
             // 0.012 for the machine, 0.002 for 10 GiB and 0.005 for the address.

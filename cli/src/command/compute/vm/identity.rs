@@ -21,6 +21,7 @@ pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
         spec.network_config.clear();
     }
     spec.labels.remove(METRICS_ADDRESS);
+    spec.labels.retain(|key, value| (key.as_str(), value.as_str()) != domain::label::MANAGED_BY);
     nic::remove_unique(&mut spec);
     spec
 }

@@ -122,6 +122,8 @@ pub(super) async fn dry_run(
             return Err(Exit::Usage(text).into());
         }
     }
+
+    session.warn_of_losses(&row.losses, 0);
     match choice(&row.hosts) {
         Some(choice) => eprintln!("{choice}"),
         None if session.own_project.is_some() => {

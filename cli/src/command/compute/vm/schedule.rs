@@ -35,6 +35,8 @@ pub(super) async fn run(session: &Session, options: Schedule) -> Result<()> {
     let schedule =
         (times != ["none"]).then(|| v1::VmSchedule { times: times.join(" "), time_zone });
     let next_changes = schedule.as_ref().map(|it| next_changes(it, Timestamp::now()));
+
+    session.track("vm", &[("project", &project), ("name", &name)]).await;
     let request = v1::ScheduleVmRequest { mutation: None, project, vm: name, schedule };
     Change::ScheduleVm(request).make(session).await?;
     if let Some(next_changes) = next_changes {

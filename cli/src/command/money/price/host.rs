@@ -94,13 +94,17 @@ pub(super) async fn power(session: &Session, price: Option<u64>) -> Result<()> {
         let row = json!({ "microsPerKwh": micros, "currency": prices.currency });
         return session.output.row(&row, POWER_COLUMNS);
     };
+
+    let old = format_micros(list(session, None).await?.power_micros_per_kwh);
     let request = v1::SetPowerPriceRequest { mutation: None, micros_per_kwh };
     let outcome = change!(session, CostsClient, set_power_price, request).await?;
     let what = match micros_per_kwh {
         0 => "power has no price".to_owned(),
         micros => format!("a kWh costs {}", format_micros(micros)),
     };
-    session.finish(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await?;
+    session.print_difference("a kWh", &old, &format_micros(micros_per_kwh));
+    Ok(())
 }
 
 /// Lists the prices of own hosts, or changes them.
@@ -117,7 +121,7 @@ pub(super) async fn run(session: &Session, flags: HostFlags) -> Result<()> {
         let text = "name the hosts, or select them with -l; `novacron price host` lists them";
         return Err(Exit::Usage(text.to_owned()).into());
     }
-    let hosts: Vec<String> = rows.into_iter().map(|row| row.host).collect();
+    let hosts: Vec<String> = rows.iter().map(|row| row.host.clone()).collect();
     let request = v1::SetHostPricesRequest { mutation: None, hosts: hosts.clone(), ..request };
     let outcome = change!(session, CostsClient, set_host_prices, request).await?;
     let mut prices = list(session, None).await?;
@@ -125,7 +129,15 @@ pub(super) async fn run(session: &Session, flags: HostFlags) -> Result<()> {
     if prices.power_micros_per_kwh == 0 && prices.hosts.iter().any(|row| row.watts > 0) {
         eprintln!("warning: power has no price yet; set it with `novacron price power`");
     }
-    session.finish(&describe(&prices.hosts), Some(outcome)).await
+    session.finish(&describe(&prices.hosts), Some(outcome)).await?;
+
+    let hourly = |row: &v1::HostPrice| format_per_hour(four_decimals(row.micros_per_hour));
+    for old in rows.iter().filter(|old| old.priced) {
+        if let Some(new) = prices.hosts.iter().find(|new| new.host == old.host) {
+            session.print_difference(&old.host, &hourly(old), &hourly(new));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the names of the own hosts that the flags select. A selector skips the zones of providers.

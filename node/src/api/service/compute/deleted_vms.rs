@@ -17,8 +17,7 @@ impl DeletedVms for Api {
     ) -> Reply<v1::ListDeletedVmsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        view.check_list(&message.project, message.page.as_ref())?;
-        let projects = view.projects_of(&message.project)?;
+        let projects = view.projects_of_deleted(&message.project, message.page.as_ref())?;
         let rows = projects.into_iter().flat_map(|project| view.deleted_vms(project)).map(|row| {
             let (vm, deleted) = (&row.vm, row.deleted.as_u64());
             let key = format!("{}\0{}\0{deleted:020}\0{}", vm.project, vm.name, vm.id);

@@ -102,8 +102,7 @@ impl Volumes for Api {
     ) -> Reply<v1::ListDeletedVolumesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        view.check_list(&message.project, message.page.as_ref())?;
-        let projects = view.projects_of(&message.project)?;
+        let projects = view.projects_of_deleted(&message.project, message.page.as_ref())?;
 
         let rows =
             projects.into_iter().flat_map(|project| view.deleted_volumes(project)).map(|row| {

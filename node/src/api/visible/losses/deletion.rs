@@ -2,10 +2,10 @@
 
 use domain::{
     State,
-    deleted_vm::DeletedVm,
     event::Change,
     network::Address,
     provider::Provider,
+    snapshot::{Purpose, Snapshot},
     table::{Resource, Row},
     vm::Vm,
     volume::Volume,
@@ -28,27 +28,15 @@ impl CallerView {
             return old.map(|old| with_vm(before, old)).unwrap_or_default();
         }
 
-        // Users who purge or undelete a VM know that it leaves the list.
-        if let Change::DeletedVm(Row::Put(new)) = change
-            && !new.can_be_undeleted()
-            && ![DeletedVm::KIND, Vm::KIND].contains(&kind)
-            && let Some(old) = before.deleted_vms.get(&new.vm.id)
-            && old.can_be_undeleted()
-            && self.sees_row(&**old)
+        // The cluster's own snapshots, for backups and transfers, are no loss.
+        if let Change::Snapshot(Row::Delete(key)) = change
+            && kind != Snapshot::KIND
+            && let Some(old) = before.snapshots.get(key).filter(|old| old.taken)
+            && !matches!(old.purpose, Some(Purpose::Backup(_) | Purpose::Checkpoint))
+            && let Some(vm) = self.vm_by_id(old.vm)
         {
-            let message = format!("deleted VM {} can no longer be undeleted", old.vm.name);
-            return vec![loss_of(&**old, "undelete", message)];
-        }
-
-        if let Change::Volume(row) = change
-            && kind != Volume::KIND
-            && let Some(old) = before.volumes.get(&super::key(row))
-            && old.can_be_undeleted()
-            && self.sees_row(&**old)
-            && self.state().volumes.get(&old.id).is_none_or(|new| !new.can_be_undeleted())
-        {
-            let message = format!("deleted volume {} can no longer be undeleted", old.name);
-            return vec![loss_of(&**old, "undelete", message)];
+            let message = format!("VM {} loses its snapshot {} for good", vm.name, old.name);
+            return vec![loss_of(vm, "snapshots", message)];
         }
 
         if let Change::Provider(Row::Delete(id)) = change {

@@ -1,10 +1,12 @@
 //! Changes after which a policy deletes backups or snapshots that it has kept so far.
 
+use std::collections::BTreeSet;
+
 use domain::{
     State,
     backup_policy::{Retention, Rules},
     event::Change,
-    table::Row,
+    table::{Resource, Row},
 };
 use proto::v1;
 
@@ -13,12 +15,19 @@ use crate::api::visible::CallerView;
 
 impl CallerView {
     pub(super) fn retention_loss(&self, before: &State, change: &Change) -> Option<v1::Loss> {
+        if let Change::BackupStore(Row::Put(new)) = change {
+            let old = before.backup_stores.get(&new.name).filter(|_| self.sees_row(&**new))?;
+            if old.append_only && !new.append_only {
+                return newly_expired(before, self.state(), &**new);
+            }
+        }
+
         let Change::BackupPolicy(Row::Put(new)) = change else { return None };
         let old = before.backup_policies.get(&new.name).filter(|_| self.sees_row(&**new))?;
 
         let limits = lower_limits(&old.rules, &new.rules);
         if limits.is_empty() || old.rules.replica || new.rules.replica {
-            return None;
+            return newly_expired(before, self.state(), &**new);
         }
 
         let what = if old.rules.store.is_some() { "backups" } else { "snapshots" };
@@ -29,6 +38,24 @@ impl CallerView {
         );
         Some(loss_of(&**new, what, message))
     }
+}
+
+/// Counts what expires only because `row` has changed, as after the end of a pause or in another time zone.
+fn newly_expired<R: Resource>(before: &State, after: &State, row: &R) -> Option<v1::Loss> {
+    let counts = [
+        ("backups", count_new(before.expired_backups(), &after.expired_backups())),
+        ("snapshots", count_new(before.expired_snapshots(), &after.expired_snapshots())),
+    ];
+    let (what, count) = counts.into_iter().find(|(_, count)| *count > 0)?;
+
+    let message =
+        format!("{} {} deletes the {what} that are no longer kept ({count})", R::KIND, row.name());
+    Some(loss_of(row, what, message))
+}
+
+fn count_new<K: Ord>(old: Vec<K>, new: &[K]) -> usize {
+    let old = BTreeSet::from_iter(old);
+    new.iter().filter(|key| !old.contains(*key)).count()
 }
 
 fn counts(keep: Retention) -> [(&'static str, u16); 6] {

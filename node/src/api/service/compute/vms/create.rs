@@ -54,11 +54,12 @@ pub(super) fn create_command(
     Ok(VmCommand::Clone { vm, snapshot, project, name, spec: spec.into(), start, operation })
 }
 
-/// The spec that a clone inherits from a snapshot, without the end, the original's addresses and ports, and the rules
-/// for places of that time.
+/// The spec that a clone inherits from a snapshot, without the end, the original's addresses and ports, Terraform's
+/// label, and the rules for places of that time.
 fn clone_spec(snapshot: &VmSpec) -> v1::VmSpec {
     let mut spec = VmSpec { until_wall_ms: None, ..snapshot.clone() };
     spec.remove_unique_addresses();
+    spec.labels.retain(|key, value| (key.as_str(), value.as_str()) != domain::label::MANAGED_BY);
     spec.placement.countries.clear();
     spec.placement.attested.clear();
     spec.placement.latency_ms.clear();

@@ -8,7 +8,7 @@ use domain::{
     id::VmId,
     limit,
     rejected::{Reason, Rejected, Violation},
-    vm::{FIELDS, TakesEffect, VmCommand, VmSpec, needs_restart},
+    vm::{FIELDS, Failover, TakesEffect, VmCommand, VmSpec, needs_restart},
 };
 use proto::{convert, field::camel_case, v1};
 use tonic::Status;
@@ -89,6 +89,33 @@ pub(crate) fn refuse(row: &mut v1::PlannedVm, rejected: Rejected) {
 pub(crate) fn add_effects(row: &mut v1::PlannedVm, outcome: v1::Outcome) {
     row.losses = outcome.losses;
     row.warnings = outcome.warnings;
+}
+
+/// Counts it as a loss if an update makes a VM easier to lose. An unchanged file can do that, by undoing another user's
+/// change.
+fn add_lost_safeguards(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
+    let mut lost = Vec::new();
+    for warning in std::mem::take(&mut row.warnings) {
+        match warning.what.as_str() {
+            "unprotected" => lost.push(("deletion_protection", warning.message)),
+            "expiry" => lost.push(("data", warning.message)),
+            _ => row.warnings.push(warning),
+        }
+    }
+    if new.failover == Failover::Rebuild && old.failover != Failover::Rebuild {
+        let message = format!("VM {} gets new disks from its image if its host fails", row.name);
+        lost.push(("failover", message));
+    }
+
+    for (what, message) in lost {
+        row.losses.push(v1::Loss {
+            kind: "vm".to_owned(),
+            project: row.project.clone(),
+            name: row.name.clone(),
+            what: what.to_owned(),
+            message,
+        });
+    }
 }
 
 /// The values of fields before and after, as the API shows them.
@@ -198,9 +225,10 @@ impl Plan {
             let outcome =
                 previewed.map_err(|rejected| with_immutable_fields(rejected, &vm.spec, &new))?;
             add_effects(row, outcome);
+            add_lost_safeguards(row, &vm.spec, &new);
             return Ok(vm.id);
         }
-        self.view.dry_run(None, Command::Vm(command))?;
+        row.losses = self.view.preview(None, Command::Vm(command))?.losses;
         "create".clone_into(&mut row.action);
         self.has_clones |= request.from.is_some();
         Ok(id)
