@@ -257,7 +257,19 @@ impl Walk {
             }
         }
         walk.check_copies_become_current();
+        walk.lose_a_site();
         walk
+    }
+
+    /// Ends one site, and activates its copies at the other. Random users rarely find a copy that they may activate.
+    fn lose_a_site(&mut self) {
+        let at = self.rng.below(2);
+        self.power_off(1 - at);
+
+        for vm in self.state(at).vms.values().filter(|vm| vm.passive().is_some()) {
+            self.activate(at, vm);
+        }
+        self.step(2);
     }
 }
 

@@ -216,6 +216,11 @@ impl Walk {
         commands.extend(
             state.settings.keys().map(|key| Command::Setting(SettingCommand::Reset { key: *key })),
         );
+        // A site that was down or restored can still be in maintenance, which keeps its hosts closed.
+        if let Some(row) = state.running_maintenance() {
+            let cancel = OperationCommand::Cancel { operation: row.operation };
+            commands.push(Command::Operation(cancel));
+        }
         for host in state.hosts.values().filter(|it| it.schedule != Schedule::Open) {
             commands.push(Command::Host(HostCommand::Schedule {
                 host: host.id,
