@@ -23,8 +23,8 @@ use clap::Subcommand;
 use crate::{Session, output::Output, source::catalogue};
 use automation::{advice, commitment, vm_group};
 use compute::{
-    host, image, location, migration_policy, operation, pool, project, provider, setting, snapshot,
-    territory, vm, volume,
+    host, image, location, migration_policy, operation, orphan, pool, project, provider, setting,
+    snapshot, territory, vm, volume,
 };
 use identity::{audit, credential, issuer, lock, login, member, secret, token};
 use money::{cost, price};
@@ -48,6 +48,9 @@ pub enum Command {
     /// Show storage pools, which several hosts share, and how full they are.
     #[command(subcommand)]
     Pool(pool::Verb),
+    /// Find disks that no VM or volume uses, and adopt or delete them.
+    #[command(subcommand)]
+    Orphan(orphan::Verb),
     /// Take and manage snapshots of VMs.
     #[command(subcommand)]
     Snapshot(snapshot::Verb),
@@ -236,6 +239,7 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::VmGroup(verb) => vm_group::run(session, verb).await,
         Command::Volume(verb) => volume::run(session, verb).await,
         Command::Pool(verb) => pool::run(session, verb).await,
+        Command::Orphan(verb) => orphan::run(session, verb).await,
         Command::Snapshot(verb) => snapshot::run(session, verb).await,
         Command::Network(verb) => network::run(session, verb).await,
         Command::Firewall(verb) => network::firewall::run(session, verb).await,

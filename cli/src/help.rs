@@ -28,7 +28,7 @@ pub const TOPICS: &[(&str, &[(&str, &str)])] = &[
         "Backups",
         &[
             ("backup, backup-policy, store", "Back up and restore VMs"),
-            ("replica, standby", "Keep copies on another host or at another site"),
+            ("replica, standby, orphan", "Keep copies elsewhere, and recover unused disks"),
         ],
     ),
     (

@@ -297,7 +297,11 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
         return everywhere::run(&command, &common).await;
     }
     common.access.ensure_unambiguous()?;
-    let session = Session::connect(common, timeout).await?;
+    let mut session = Session::connect(common, timeout).await?;
+    if matches!(command, Command::Orphan(_)) {
+        // These calls wait for every host and pool, or for the removal of a large disk.
+        session.client = session.client.with_timeout(timeout);
+    }
     let (changes_many, owns_terminal) = (command.changes_many(), command.owns_terminal());
     let work = command::dispatch(&session, command);
     let done = if owns_terminal {

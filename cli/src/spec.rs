@@ -41,6 +41,7 @@ pub struct SpecFlags {
     #[arg(long, value_name = "NAME", help_heading = "Disks")]
     pool: Option<String>,
     /// Encrypt the disks. The cluster needs a data key: see `novacron secret init`.
+    /// If the cluster is lost, only a cluster backup and the recovery key together open them.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Disks")]
     encrypt: Option<bool>,
     /// A NIC on a network of the project, on `nat` or on `bridge:NAME`; repeat for more. `none` for no NIC. Options

@@ -12,6 +12,7 @@ pub(crate) mod migration;
 pub mod migration_policy;
 pub mod node;
 pub mod operation;
+pub mod orphan;
 pub mod pool;
 pub mod project;
 pub mod provider;

@@ -8,6 +8,7 @@ mod guest_access;
 mod hardware;
 mod host;
 mod listener;
+mod listing;
 mod machine;
 mod server;
 mod storage;

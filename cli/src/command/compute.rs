@@ -5,6 +5,7 @@ pub(crate) mod image;
 pub(crate) mod location;
 pub(crate) mod migration_policy;
 pub(crate) mod operation;
+pub(crate) mod orphan;
 pub(crate) mod pool;
 pub(crate) mod project;
 pub(crate) mod provider;

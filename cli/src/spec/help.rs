@@ -53,6 +53,18 @@ pub(crate) fn for_import(option: Arg) -> Arg {
     }
 }
 
+/// For `orphan adopt`.
+pub(crate) fn for_orphan(option: Arg) -> Arg {
+    match option.get_id().as_str() {
+        "root_disk" | "disks" | "pool" | "encrypt" => option.hide(true),
+        _ if option.get_help_heading() == Some("Rented machines") => option.hide(true),
+        "image" => {
+            option.help("The VM's old image. It is needed only if the VM boots the image's kernel")
+        }
+        _ => for_create(option),
+    }
+}
+
 /// For a new VM that takes its values from another one.
 fn for_copy(option: Arg) -> Arg {
     without_sentences(without_default(option), &[AT_NEXT_START, OF_GROUPS, OF_NEW_VMS])

@@ -10,6 +10,8 @@ mod advice;
 pub mod backups;
 #[path = "sample/networks.rs"]
 pub mod networks;
+#[path = "sample/orphans.rs"]
+pub mod orphans;
 #[path = "sample/power.rs"]
 mod power;
 #[path = "sample/remote.rs"]
@@ -109,6 +111,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(any_guest());
     all.extend(upkeep::commands());
     all.extend(kept_data());
+    all.extend(orphans::commands());
     all
 }
 

@@ -17,6 +17,8 @@ mod stream;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use receive::PROGRESS_FILE;
+
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},

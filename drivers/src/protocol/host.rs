@@ -133,6 +133,7 @@ mod tests {
                 ReplicaVolumes,
                 Encryption,
                 Hardware,
+                Capability::ListDisks,
             ],
         );
         check(
@@ -149,6 +150,7 @@ mod tests {
                 ReplicaVolumes,
                 Encryption,
                 Hardware,
+                Capability::ListDisks,
             ],
         );
         let all = [
@@ -162,6 +164,7 @@ mod tests {
             "replica_volumes",
             "encryption",
             "hardware",
+            "list_disks",
             "unknown",
         ];
         check(&["unknown"], &all, &[]);
@@ -179,6 +182,7 @@ mod tests {
                 ReplicaVolumes,
                 Encryption,
                 Hardware,
+                Capability::ListDisks,
             ],
         );
     }

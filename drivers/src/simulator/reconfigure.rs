@@ -49,6 +49,7 @@ impl Reconfigure for Simulator {
                 Err(DriverError::new(ErrorKind::Transient, message))
             }
             None => {
+                state.forget_copy(files);
                 if let (DiskOwner::Vm(vm), None) = (files.owner, &files.pool) {
                     state.remove_retained(vm, files.copy);
                 }

@@ -87,6 +87,7 @@ impl Simulator {
     pub(super) fn remove_orphan(&self, id: &str) {
         let mut state = self.shared.state.lock();
         state.orphans.remove(id);
+        state.loose_copies.retain(|copy| copy.set_aside.as_deref() != Some(id));
         state.persist_orphans();
     }
 }
@@ -155,6 +156,7 @@ impl HostState {
             reason: request.reason,
             ..orphan_of(request.vm, &domain)
         };
+        self.set_copies_aside(domain, &orphan);
         self.orphans.insert(orphan.id.clone(), orphan);
         self.persist_orphans();
     }

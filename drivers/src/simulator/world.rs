@@ -14,12 +14,13 @@ use domain::{
     id::VmId,
     instance::ObservedState,
     name::Name,
+    orphan::FoundCopy,
     vm::Failover,
 };
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
-use super::{guard::GuardLease, load::Load, migration::MigrationJob, record::Records};
+use super::{guard::GuardLease, listing, load::Load, migration::MigrationJob, record::Records};
 use crate::{DriverError, ErrorKind, LaunchSpec, Orphan, health::simulates_failure};
 
 /// A simulated instance: the counterpart of a libvirt domain.
@@ -68,6 +69,9 @@ pub(super) struct Domain {
     pub(super) is_unhealthy: bool,
     #[serde(default)]
     pub(super) load: Load,
+    /// Its own disks and its volumes, as they are listed.
+    #[serde(default)]
+    pub(super) copies: Vec<FoundCopy>,
 }
 
 /// The files of the volumes in `launch`.
@@ -110,6 +114,7 @@ impl Domain {
             is_written: false,
             is_unhealthy: simulates_failure(launch.spec.user_data.as_bytes()),
             load: Load::of(&launch.spec),
+            copies: listing::copies_of(launch),
         }
     }
 
@@ -119,6 +124,7 @@ impl Domain {
         self.volumes = volumes(launch);
         self.layers.clone_from(&launch.disks.kept_layers);
         self.local_copy = local_copy(launch);
+        self.copies = listing::copies_of(launch);
     }
 
     /// Brings its NICs in line with `launch`.
@@ -165,6 +171,8 @@ pub(super) struct HostState {
     pub(super) release_fences: BTreeMap<VmId, Fence>,
     /// Orphaned disks, by id.
     pub(super) orphans: BTreeMap<String, Orphan>,
+    /// The disks of instances that were set aside. They end with the process.
+    pub(super) loose_copies: Vec<listing::LooseCopy>,
     /// Whether no space is left for disks.
     pub(super) is_disk_full: bool,
     /// VMs whose disks are missing.

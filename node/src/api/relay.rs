@@ -121,6 +121,10 @@ impl Api {
 }
 
 impl PeerClient {
+    pub(super) fn with_timeout(self, timeout: Duration) -> PeerClient {
+        PeerClient(self.0.with_timeout(timeout))
+    }
+
     pub(super) fn client(&self) -> &Client {
         &self.0
     }

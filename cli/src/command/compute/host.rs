@@ -71,7 +71,7 @@ pub enum HostVerb {
     /// List orphaned disks on a host.
     ///
     /// Their VMs were started elsewhere without them, or are unknown to the cluster. They are kept until you delete
-    /// them.
+    /// them. `novacron orphan list` also shows volumes and the disks in pools.
     Orphans {
         /// The name or id of the host.
         name: String,

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace, Layer};
 use crate::{
-    id::{HostId, OperationId},
+    id::{DiskKeyId, HostId, OperationId},
     name::Name,
 };
 
@@ -64,6 +64,12 @@ pub struct Copies {
     /// The layer that the latest rollback began, if the VM has a generation id. Since protocol 7.
     #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub rolled_back: Layer,
+    /// The key of an adopted orphan, which may be that of an earlier owner. Since protocol 8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<DiskKeyId>,
+    /// The layers of a volume that no snapshot is known for. They become snapshots of its next VM. Since protocol 8.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub found_layers: Vec<Layer>,
 }
 
 impl Copies {
@@ -135,7 +141,14 @@ impl Copies {
     pub(crate) fn after_move(&self, before: Option<CopyLocation>) -> Copies {
         let current = self.moving.as_ref().map_or(self.current, |moving| moving.to.copy);
         let unused = self.unused.iter().cloned().chain(before).collect();
-        Copies { current, unused, rolled_back: self.rolled_back, ..Copies::default() }
+        Copies {
+            current,
+            unused,
+            rolled_back: self.rolled_back,
+            key: self.key,
+            found_layers: self.found_layers.clone(),
+            ..Copies::default()
+        }
     }
 
     /// Drops the copies that no longer exist. If the move's destination was lost with its host, the old copy stays
@@ -150,7 +163,7 @@ impl Copies {
     pub(crate) fn after_rebuild(&self) -> Copies {
         let unused =
             self.unused.iter().filter(|location| matches!(location.place, DiskPlace::Pool(_)));
-        Copies { unused: unused.cloned().collect(), ..Copies::default() }
+        Copies { unused: unused.cloned().collect(), key: self.key, ..Copies::default() }
     }
 
     /// Whether the files are moving from a pool to a host.

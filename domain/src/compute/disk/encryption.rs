@@ -26,7 +26,7 @@ impl Vm {
     /// The key of its own disks, if they are encrypted. A clone shares layers with its source, and so has the same.
     #[must_use]
     pub fn disk_key(&self) -> Option<DiskKeyId> {
-        let inherited = self.origin.and_then(|origin| origin.key);
+        let inherited = self.copies.key.or(self.origin.and_then(|origin| origin.key));
         self.spec.encrypt.then(|| inherited.unwrap_or(DiskOwner::Vm(self.id).own_key()))
     }
 }
@@ -35,7 +35,7 @@ impl Volume {
     /// Its key, if it is encrypted.
     #[must_use]
     pub fn disk_key(&self) -> Option<DiskKeyId> {
-        self.encrypt.then(|| DiskOwner::Volume(self.id).own_key())
+        self.encrypt.then(|| self.copies.key.unwrap_or(DiskOwner::Volume(self.id).own_key()))
     }
 }
 

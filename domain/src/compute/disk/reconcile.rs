@@ -144,6 +144,9 @@ fn reconcile_volumes(draft: &mut Draft, vm: VmId, created: u32, released: u32) {
             let attached = (!is_released).then_some(attached);
             draft.put(Volume { created, attached, ..Volume::clone(&row) });
         }
+        if !row.copies.found_layers.is_empty() {
+            crate::orphan::keep_volume_layers(draft, row.id);
+        }
     }
 }
 

@@ -51,7 +51,8 @@ impl State {
             let ours = is_ours.then(removals).into_iter().flatten();
             ours.map(|(owner, copy)| DiskFiles { owner, copy, pool: Some((name.clone(), *id)) })
         });
-        local.chain(pooled).take(limit::BATCH_MAX)
+        let may_remove = !self.awaits_comparison(host);
+        local.chain(pooled).filter(move |_| may_remove).take(limit::BATCH_MAX)
     }
 
     /// Whether `host` has files to copy, or local ones to remove now or later.
@@ -96,7 +97,7 @@ impl State {
                     (is_ready && !vm_row.deleting).then_some((instance.host, instance.fence))?
                 }
             };
-            (copying_host == host).then(|| CopyTask {
+            (copying_host == host && !self.awaits_comparison(host)).then(|| CopyTask {
                 from: from.files(owner),
                 to: moving.to.files(owner),
                 created: row.is_created(),

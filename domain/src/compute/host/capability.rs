@@ -58,6 +58,8 @@ pub enum Capability {
     /// Give guests hardware version 2, the baseline CPU, CD drives, devices and what Windows needs, and fill their
     /// further disks from images. Since protocol 7.
     Hardware,
+    /// List the disks on the host and in its pools. Since protocol 8.
+    ListDisks,
 }
 
 variants!(Capability: as_str, ALL);
@@ -78,6 +80,7 @@ impl Capability {
                 | Capability::ReplicaVolumes
                 | Capability::Encryption
                 | Capability::Hardware
+                | Capability::ListDisks
         )
     }
 
@@ -107,6 +110,9 @@ impl Capability {
             Capability::ReplicaVolumes => "cannot replicate volumes; upgrade it, or use a pool",
             Capability::Encryption => "cannot encrypt disks; upgrade it, or encrypt in the guest",
             Capability::Hardware => "has only hardware version 1; upgrade it",
+            Capability::ListDisks => {
+                "cannot list disks; upgrade it, or see `novacron host orphans`"
+            }
             Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {
@@ -141,6 +147,7 @@ impl Host {
             (*it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes))
                 && (*it != Capability::Encryption || state.has(Feature::Encryption))
                 && (*it != Capability::Hardware || state.has(Feature::AnyGuest))
+                && (*it != Capability::ListDisks || state.has(Feature::Orphans))
         };
         let has: BTreeSet<_> = has.filter(is_known).collect();
         let mut reports = Vec::new();

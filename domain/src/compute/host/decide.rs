@@ -47,6 +47,9 @@ pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
             draft.put(host.with_machine(|machine| {
                 // Drop the usage of pools that this host no longer has; another host will report it.
                 machine.space.pools.retain(|id, _| pools.values().any(|other| other == id));
+                machine.comparison.awaited.retain(|place| {
+                    place.pool().is_none_or(|id| pools.values().any(|other| *other == id))
+                });
                 machine.pools = pools;
             }));
             Ok(())

@@ -15,6 +15,7 @@ use crate::{
     id::{BootId, HostId, NodeId, OperationId, PoolId},
     label::Labels,
     name::Name,
+    orphan::Comparison,
     vm::{BridgeName, Cpus},
 };
 
@@ -70,6 +71,8 @@ pub(super) struct Encoded {
     power: Power,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     devices: BTreeMap<Name, Stock>,
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    comparison: Comparison,
 }
 
 impl From<Encoded> for Host {
@@ -91,6 +94,7 @@ impl From<Encoded> for Host {
                 bridges: row.bridges,
                 power: row.power,
                 devices: row.devices,
+                comparison: row.comparison,
             }),
         };
         Host {
@@ -148,6 +152,7 @@ impl From<Host> for Encoded {
             bridges: machine.bridges,
             power: machine.power,
             devices: machine.devices,
+            comparison: machine.comparison,
             description: host.description,
         }
     }

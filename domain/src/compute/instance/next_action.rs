@@ -62,6 +62,22 @@ impl State {
     /// Returns the action that the host of `instance` should take now.
     #[must_use]
     pub fn next_action(&self, instance: &Instance) -> Action {
+        let action = self.action_by_state(instance);
+        let touches_disks = matches!(
+            action,
+            Action::Prepare
+                | Action::Start
+                | Action::Reconfigure
+                | Action::Receive
+                | Action::Release
+                | Action::ReleaseRetaining
+        );
+
+        if touches_disks && self.awaits_comparison(instance.host) { self.poll() } else { action }
+    }
+
+    /// The next action, provided that the state is right about the VM's disks.
+    fn action_by_state(&self, instance: &Instance) -> Action {
         // Without its lease, a host must not act: another host may own the VM by now.
         if !self.is_reachable(instance) {
             return Action::Idle;

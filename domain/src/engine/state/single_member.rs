@@ -75,6 +75,7 @@ impl State {
         volume::hold_all(&mut draft);
         vm_group::hold_all(&mut draft);
         volume::keep_old_copies(&mut draft);
+        crate::orphan::begin_comparison(&mut draft, self);
         for id in self.hosts.keys().copied() {
             host::mark_unreachable(&mut draft, id);
             if let Some(host) = draft.state().hosts.get(&id) {

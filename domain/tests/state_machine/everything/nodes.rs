@@ -15,6 +15,7 @@ use novacron_domain::{
     },
     node::{HealthReport, NodeCommand, ReportedCondition},
     operation::{OperationCommand, Status},
+    orphan::OrphanCommand,
     pool::{PoolKind, PoolState},
     replica::{Replica, ReplicaCommand},
     restore::RestoreCommand,
@@ -99,6 +100,9 @@ impl Walk {
         let state = self.state(at);
         let fence = state.hosts[&host].fence;
         let is_known = |it: &Capability| {
+            if *it == Capability::ListDisks {
+                return state.protocol_version > 7;
+            }
             !matches!(
                 it,
                 Capability::ReplicaVolumes | Capability::Encryption | Capability::Hardware
@@ -126,6 +130,19 @@ impl Walk {
     /// Takes one step of each piece of work inside a site.
     pub(super) fn work(&mut self, at: usize) {
         let (state, live) = (self.state(at), self.live_hosts(at));
+        for host in live.iter().copied() {
+            let fence = state.hosts[&host].fence;
+            for place in state.uncompared_places(host) {
+                let compare = OrphanCommand::Compare {
+                    host,
+                    fence,
+                    place,
+                    copies: Vec::new(),
+                    is_last: true,
+                };
+                self.try_send(at, Command::Orphan(compare));
+            }
+        }
         self.lead(at, &state, &live);
         for instance in self.state(at).instances.values().filter(|it| live.contains(&it.host)) {
             self.drive(at, instance.id);

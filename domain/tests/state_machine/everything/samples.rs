@@ -112,8 +112,9 @@ impl Walk {
         host: &mut Option<HostId>,
     ) {
         let state = &self.sites[at].state;
-        let is_named =
-            ["vm.", "volume.", "deleted-vm.", "restore."].iter().any(|it| kind.starts_with(it));
+        let is_named = ["vm.", "volume.", "deleted-vm.", "restore.", "orphan."]
+            .iter()
+            .any(|it| kind.starts_with(it));
         *value = match (key, &mut *value) {
             ("etag", _) => Value::Null,
             ("revision", _) if kind == "issuer.update" => {
@@ -178,6 +179,7 @@ impl Walk {
         let existing = match field {
             (_, 99) => return None,
             ("provider" | "image" | "token" | "credential" | "session", _) => return None,
+            ("volume", _) if resource == "orphan" => Vec::new(),
             // Their hosts are new zones.
             _ if matches!(kind, "provider.create" | "provider.update") => return None,
             ("boot", _) => {

@@ -28,7 +28,7 @@ impl Undelete for LibvirtHost {
 }
 
 impl HostFiles<'_> {
-    fn retained_directory(&self, vm: VmId) -> PathBuf {
+    pub(super) fn retained_directory(&self, vm: VmId) -> PathBuf {
         self.state_directory().join("retained").join(vm.to_string())
     }
 

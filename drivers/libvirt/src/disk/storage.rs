@@ -197,10 +197,12 @@ pub(crate) fn write_description(
     directory: &Path,
     destination: &Path,
 ) -> std::io::Result<()> {
+    // The cluster cannot name a VM that it does not know.
+    let metadata = domain.filter(|_| request.name.is_empty()).and_then(VmMetadata::of);
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let orphan = Orphan {
-        project: request.project.clone(),
-        name: request.name.clone(),
+        project: metadata.as_ref().map_or(&request.project, |metadata| &metadata.project).clone(),
+        name: metadata.as_ref().map_or(&request.name, |metadata| &metadata.name).clone(),
         reason: request.reason.clone(),
         since_wall_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX),
         ..Orphan::default()

@@ -79,6 +79,8 @@ impl Disks<'_> {
         launch: &LaunchSpec,
         attachment: &AttachedVolume,
     ) -> Result<Disk, DriverError> {
+        self.files.mark_used(attachment.volume, attachment.copy);
+
         let disk = self.stores.volume(launch, attachment)?;
         let store = self.stores.store(&disk)?;
         if store.exists(&disk)? {
@@ -104,6 +106,7 @@ impl Disks<'_> {
             self.files.remove_original_paths(vm)?;
             return remove_own_disks(&self.files.directory(vm));
         }
+        self.files.unmark_used(files);
         self.stores.store_at(&directory)?.remove(&directory)
     }
 }

@@ -24,7 +24,7 @@ fn marker_path(copy: &LayeredDisk, fence: Fence) -> PathBuf {
     copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
 }
 
-fn marker_fences(copy: &LayeredDisk) -> Result<Vec<Fence>, DriverError> {
+pub(super) fn marker_fences(copy: &LayeredDisk) -> Result<Vec<Fence>, DriverError> {
     let (Some(directory), Some(stem)) = (copy.first.parent(), copy.first.file_stem()) else {
         return Ok(Vec::new());
     };

@@ -160,7 +160,7 @@ impl DiskPath {
             Kind::Rbd(_) => "restore its image",
         };
         let message = format!(
-            "the VM's disk {self} is missing: {remedy} and start the VM again; if the disk is lost for good, delete the VM"
+            "the VM's disk {self} is missing: {remedy} and start the VM again; `novacron orphan list` shows whether another copy exists; if the disk is lost for good, delete the VM"
         );
         DriverError::new(ErrorKind::Permanent, message)
     }

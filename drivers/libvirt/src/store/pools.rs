@@ -215,7 +215,7 @@ impl Pools {
     }
 
     /// Returns a pool's location. Fails unless the pool that is there has this id.
-    fn verified(&self, name: &Name, id: PoolId) -> Result<&Location, DriverError> {
+    pub(super) fn verified(&self, name: &Name, id: PoolId) -> Result<&Location, DriverError> {
         if self.id(name)? != id {
             return Err(unavailable(format!(
                 "pool {name} on this host is not the one with the VM's disks"

@@ -42,7 +42,7 @@ use crate::{
     store::layers::Layers,
 };
 
-const PROGRESS_FILE: &str = "transfer.json";
+pub(crate) const PROGRESS_FILE: &str = "transfer.json";
 /// The most data that is sent again after the receiver has died.
 const SYNC_BYTES: usize = if cfg!(test) { 3 << 20 } else { 64 << 20 };
 const REPLICA: &str = "the replica";

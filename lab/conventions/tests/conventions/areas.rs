@@ -54,6 +54,8 @@ const EXCEPTIONS: &str = "
     compute/operation/cancel        restore        a restore has its own way back
     compute/operation/job           restore        a failed restore can be retried
     compute/operation/kind/backups  restore        the goal of the operation is the end of the restore
+    compute/orphan                  remote         another cluster may have disks under the same id
+    compute/orphan                  replica        a replica's copies of volumes are no orphans
     compute/project                 advice         a stored field's type
     compute/project/command         advice         a stored field's type
     compute/project/offers          credential     offers bind only callers with a role in one project

@@ -5,6 +5,7 @@ pub(crate) mod hosts;
 pub(crate) mod images;
 pub(crate) mod migration_policies;
 pub(crate) mod operations;
+pub(crate) mod orphans;
 pub(crate) mod places;
 pub(crate) mod pools;
 pub(crate) mod projects;

@@ -147,7 +147,7 @@ pub(crate) async fn new_spec(
 }
 
 /// Like `new_spec`, with the image that applies unless a flag names one.
-async fn spec_with_image(
+pub(crate) async fn spec_with_image(
     session: &Session,
     project: &str,
     flags: SpecFlags,

@@ -46,7 +46,7 @@ pub(crate) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
 }
 
 /// Finds a host by name or id. Needs a cluster role.
-fn find_host<'a>(view: &'a CallerView, text: &str) -> Result<&'a Host, Refused> {
+pub(super) fn find_host<'a>(view: &'a CallerView, text: &str) -> Result<&'a Host, Refused> {
     host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 

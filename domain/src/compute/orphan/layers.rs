@@ -1,0 +1,94 @@
+//! Gives a snapshot to each layer that the state does not know. Hosts would merge it otherwise.
+
+use std::{collections::BTreeSet, mem};
+
+use super::FoundCopy;
+use crate::{
+    Draft, Revision,
+    disk::{DiskOwner, Layer, OwnsDisks},
+    id::{VmId, VolumeId},
+    name::Name,
+    snapshot::Snapshot,
+    vm::Vm,
+    volume::Volume,
+};
+
+/// Keeps the layers that entries of an earlier epoch began after `known_until`. Older ones without a snapshot are only
+/// waiting to be merged.
+pub(super) fn keep_unknown(draft: &mut Draft, found: &FoundCopy, known_until: Revision) {
+    let epoch = draft.state().epoch;
+    let is_lost =
+        |layer: &Layer| layer.revision() > known_until && layer.revision().epoch() < epoch;
+    keep(draft, found.files.owner, found.layers.iter().copied().filter(is_lost).collect());
+}
+
+/// Keeps these layers of a VM or a volume.
+pub(super) fn keep(draft: &mut Draft, owner: DiskOwner, mut layers: BTreeSet<Layer>) {
+    // An entry's second layer continues from a rollback, and preserves nothing new.
+    layers.retain(|layer| *layer != layer.next());
+
+    match owner {
+        DiskOwner::Vm(id) => {
+            for layer in layers {
+                keep_in_snapshot(draft, id, layer, None);
+            }
+        }
+        DiskOwner::Volume(id) => {
+            let Some(old) = draft.state().volumes.get(&id).filter(|_| !layers.is_empty()) else {
+                return;
+            };
+            let mut volume = Volume::clone(old);
+            layers.extend(&volume.copies.found_layers);
+            volume.copies.found_layers = layers.into_iter().collect();
+
+            draft.put(volume);
+            keep_volume_layers(draft, id);
+        }
+    }
+}
+
+/// Turns the layers that were found in a volume into snapshots, if a VM has the volume.
+pub(crate) fn keep_volume_layers(draft: &mut Draft, id: VolumeId) {
+    let Some(old) = draft.state().volumes.get(&id) else { return };
+    let Some(vm) = old.used_by() else { return };
+
+    let mut volume = Volume::clone(old);
+    for layer in mem::take(&mut volume.copies.found_layers) {
+        if !draft.state().kept_layers_of(id).any(|kept| kept == layer) {
+            keep_in_snapshot(draft, vm, layer, Some(&volume));
+        }
+    }
+    draft.put(volume);
+}
+
+/// Ensures that the VM has a snapshot with this layer, and that it covers `volume`. No limit applies: the data exists.
+fn keep_in_snapshot(draft: &mut Draft, id: VmId, layer: Layer, volume: Option<&Volume>) {
+    let state = draft.state();
+    // The sender decides which snapshots a copy has.
+    let vm = state.vms.get(&id).filter(|vm| !vm.is_passive() && !vm.is_receiving_disks());
+    let Some(vm) = vm.cloned() else { return };
+
+    let known = state.snapshots_of(id).find(|row| row.layer == layer);
+    let is_from_origin = vm.origin.is_some_and(|origin| layer <= origin.layer);
+    if volume.is_none() && (known.is_some() || is_from_origin) {
+        return;
+    }
+
+    let mut snapshot =
+        known.map_or_else(|| found_snapshot(draft, &vm, layer), |row| Snapshot::clone(row));
+    snapshot.volumes.extend(volume.map(|volume| (volume.id, volume.name.clone())));
+    draft.put(snapshot);
+
+    // Hosts are told of snapshots only if the VM has had a change.
+    if vm.changes == 0 {
+        draft.put(Vm { changes: 1, ..Vm::clone(&vm) });
+    }
+}
+
+fn found_snapshot(draft: &Draft, vm: &Vm, layer: Layer) -> Snapshot {
+    let mut names = (1..).filter_map(|number: u32| Name::new(&format!("found-{number}")).ok());
+    let name = names.find(|name| !draft.state().snapshots.contains_key(&(vm.id, name.clone())));
+    let snapshot = Snapshot::new(draft, vm, name.unwrap_or_else(Name::first), layer);
+
+    Snapshot { taken: true, change: vm.changes, volumes: Vec::new(), ..snapshot }
+}
