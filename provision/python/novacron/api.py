@@ -193,6 +193,9 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "GetUsageHistory": ("GET", "/v1/usage", False, False),
     "ListVmUse": ("GET", "/v1/use/vms", False, False),
     "ListHostUse": ("GET", "/v1/use/hosts", False, False),
+    "ListOrphanedDisks": ("GET", "/v1/orphaned-disks", False, False),
+    "AdoptOrphanedDisk": ("POST", "/v1/hosts/{host}/orphaned-disks/{orphan}:adopt", True, True),
+    "DeleteOrphanedDisk": ("DELETE", "/v1/hosts/{host}/orphaned-disks/{orphan}", False, False),
     "GetTerritory": ("GET", "/v1/territories/{territory}", False, False),
     "ListTerritories": ("GET", "/v1/territories", False, False),
     "SetTerritory": ("POST", "/v1/territories/{territory}", True, True),
@@ -794,6 +797,10 @@ class DeleteOrphanResponse(TypedDict, total=False):
     pass
 
 
+class DeleteOrphanedDiskResponse(TypedDict, total=False):
+    pass
+
+
 class DeleteSessionResponse(TypedDict, total=False):
     pass
 
@@ -1030,6 +1037,7 @@ class IncomingVm(TypedDict, total=False):
     receiving: str
     fence: int | str
     activeIn: str
+    advancing: bool
 
 
 class Issuer(TypedDict, total=False):
@@ -1245,6 +1253,11 @@ class ListOperationsResponse(TypedDict, total=False):
     operations: list[Operation]
     nextPageToken: str
     revision: int | str
+
+
+class ListOrphanedDisksResponse(TypedDict, total=False):
+    orphans: list[OrphanedDisk]
+    problems: list[str]
 
 
 class ListOrphansResponse(TypedDict, total=False):
@@ -1579,6 +1592,21 @@ class Orphan(TypedDict, total=False):
     since: str
     reason: str
     running: bool
+
+
+class OrphanedDisk(TypedDict, total=False):
+    orphan: str
+    host: str
+    pool: str
+    kind: str
+    owner: str
+    project: str
+    name: str
+    sizeMib: int | str | None
+    encrypted: bool
+    status: str
+    foreign: bool
+    reason: str
 
 
 class Outcome(TypedDict, total=False):
@@ -3178,6 +3206,18 @@ class Methods:
     def list_host_use(self, *, project: str | None = None, freshness: Freshness | None = None, order_by: str | None = None, limit: int | None = None, filter: str | None = None, query: str | None = None) -> ListUseResponse:
         """Lists the current usage of hosts."""
         return cast(ListUseResponse, self.call("ListHostUse", {"project": project, "freshness": freshness, "orderBy": order_by, "limit": limit, "filter": filter, "query": query}))
+
+    def list_orphaned_disks(self) -> ListOrphanedDisksResponse:
+        """Lists the orphans on all hosts and in all pools."""
+        return cast(ListOrphanedDisksResponse, self.call("ListOrphanedDisks", {}))
+
+    def adopt_orphaned_disk(self, *, mutation: Mutation | None = None, host: str, orphan: str, project: str | None = None, name: str | None = None, spec: VmSpec | None = None, stopped: bool | None = None, end_guest: bool | None = None, force: bool | None = None) -> Outcome:
+        """Makes an orphan a VM or a volume again, with its snapshots."""
+        return cast(Outcome, self.call("AdoptOrphanedDisk", {"mutation": mutation, "host": host, "orphan": orphan, "project": project, "name": name, "spec": spec, "stopped": stopped, "endGuest": end_guest, "force": force}))
+
+    def delete_orphaned_disk(self, *, host: str, orphan: str, end_guest: bool | None = None, force: bool | None = None) -> DeleteOrphanedDiskResponse:
+        """Deletes an orphan for good."""
+        return cast(DeleteOrphanedDiskResponse, self.call("DeleteOrphanedDisk", {"host": host, "orphan": orphan, "endGuest": end_guest, "force": force}))
 
     def get_territory(self, *, territory: str, freshness: Freshness | None = None) -> Territory:
         """Returns a territory."""
