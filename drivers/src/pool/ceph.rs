@@ -281,7 +281,7 @@ impl CephPool {
     /// If the pool is missing or forbidden. The message has the remedy.
     pub fn check_data_pool(&self, pool: &str) -> Result<()> {
         let data = CephPool { name: pool.to_owned(), ..self.clone() };
-        let Err(error) = data.rados(&["listwatchers", "rbd_info"]) else { return Ok(()) };
+        let Err(error) = data.rados(&["listwatchers", MARKER]) else { return Ok(()) };
 
         let user = &self.user;
         let message = if error.kind() == ErrorKind::PermissionDenied {
