@@ -6,10 +6,12 @@
 mod calendar;
 mod command;
 mod due;
+mod former;
 mod retention;
 mod scheduler;
 
 pub use command::BackupPolicyCommand;
+pub use former::FormerRetention;
 pub use scheduler::Scheduler;
 
 use std::{collections::BTreeSet, sync::Arc};
@@ -44,6 +46,9 @@ pub struct BackupPolicy {
     pub since: Layer,
     /// When it was last set, Unix milliseconds.
     pub changed_wall_ms: u64,
+    /// The retention before it was last lowered. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former: Option<FormerRetention>,
     /// The entry that changed it last.
     pub revision: Revision,
 }

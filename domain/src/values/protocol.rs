@@ -275,6 +275,7 @@ features! {
     }
     8 => {
         /// Deleted VMs and volumes outlive their project, and yield only to a real lack of space. Groups keep theirs too.
+        /// A lower retention of a policy waits for a day.
         LastingUndelete,
         /// Hosts report whether their hypervisor can lose writes in a live migration.
         LostWrites,

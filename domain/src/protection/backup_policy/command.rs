@@ -54,9 +54,19 @@ impl ResourceCommand for BackupPolicyCommand {
                 let (rules, changed_wall_ms, revision) = (*rules, draft.wall_ms(), Revision::ZERO);
                 let old = draft.state().backup_policies.get(&name);
                 let since = old.map_or(Layer::for_revision(draft.revision()), |old| old.since);
+                let former = old.and_then(|old| old.former_after(draft.state(), &rules));
                 set(
                     draft,
-                    BackupPolicy { name, project, labels, rules, since, changed_wall_ms, revision },
+                    BackupPolicy {
+                        name,
+                        project,
+                        labels,
+                        rules,
+                        since,
+                        changed_wall_ms,
+                        former,
+                        revision,
+                    },
                 )
             }
             BackupPolicyCommand::Delete { name } => {

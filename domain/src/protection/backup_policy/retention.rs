@@ -86,7 +86,7 @@ impl State {
                 let rows: Vec<_> = of_vm.iter().rev().copied().filter(is_its).collect();
                 match rows.first().is_some_and(|row| self.has_outlived_its_vm(row)) {
                     true => expired.extend(rows),
-                    false => expired.extend(surplus(self, &policy.rules, zone, &rows)),
+                    false => expired.extend(surplus(self, policy, zone, &rows)),
                 }
             }
         }
@@ -97,7 +97,8 @@ impl State {
     /// of another cluster's backup may still exist there.
     pub(crate) fn has_outlived_its_vm(&self, Backup { manifest, .. }: &Backup) -> bool {
         let policy = manifest.policy.as_ref().and_then(|name| self.backup_policies.get(name));
-        let keep_ms = policy.map_or(0, |policy| u64::from(policy.rules.keep_deleted_s) * 1_000);
+        let keep_ms =
+            policy.map_or(0, |policy| u64::from(policy.keep_deleted_s_in_force(self)) * 1_000);
         let own = self.cluster.as_ref().map(|cluster| cluster.id);
         let is_recent =
             |row: &Arc<Backup>| row.manifest.taken_wall_ms + keep_ms > self.last_wall_ms;
@@ -127,7 +128,7 @@ impl State {
             rows.retain(|row| row.layer > policy.since);
             // Layers give the true order, whatever the clock did.
             rows.sort_unstable_by_key(|row| std::cmp::Reverse(row.layer));
-            let mut keeps = policy.rules.keep.keeper(zone);
+            let mut keeps = policy.keep_in_force(self).keeper(zone);
             rows.retain(|row| !keeps(row.created_wall_ms));
             expired.extend(rows.iter().map(|row| (row.vm, row.name.clone())));
         }
@@ -153,7 +154,7 @@ fn old_failures<'a>(state: &State, policies: &Policies, rows: &[&'a Backup]) -> 
 /// Returns the backups that a policy does not keep. `rows` are one VM's complete and damaged ones, newest first.
 fn surplus<'a>(
     state: &State,
-    rules: &Rules,
+    policy: &BackupPolicy,
     zone: &TimeZone,
     rows: &[&'a Backup],
 ) -> Vec<&'a Backup> {
@@ -166,8 +167,8 @@ fn surplus<'a>(
             && state.last_wall_ms.saturating_sub(row.manifest.taken_wall_ms) < PENDING_COPY_MS_MAX
     };
     let copying = rows.iter().filter(is_copying).take(PENDING_COPIES_MAX).map(|row| row.id());
-    let needed: BTreeSet<_> = copying.chain(needed_for_tests(rules, rows)).collect();
-    let mut keeps = rules.keep.keeper(zone);
+    let needed: BTreeSet<_> = copying.chain(needed_for_tests(&policy.rules, rows)).collect();
+    let mut keeps = policy.keep_in_force(state).keeper(zone);
     let is_surplus =
         |row: &&Backup| !keeps(row.manifest.taken_wall_ms) && !needed.contains(&row.id());
     rows.iter().copied().filter(is_surplus).collect()

@@ -166,3 +166,24 @@ fn backups_of_a_deleted_vm_expire_with_its_newest() {
     check(last(2), "2026-01-01/gone");
     check(Rules { paused: true, ..rules() }, "2026-01-01 2026-01-02 2026-01-03 2026-01-04/gone");
 }
+
+#[test]
+fn lower_retention_waits_for_a_day_and_can_be_undone() {
+    // The count that is set again after half a day, and the backups that expire after the whole day.
+    for (count, expected) in [(1, 2), (3, 0)] {
+        let mut world = cluster();
+        set_policy(&mut world, last(3));
+        for _ in 0..3 {
+            back_up(&mut world);
+            jump(&mut world, 60_000);
+        }
+
+        set_policy(&mut world, last(1));
+        jump(&mut world, 43_200_000);
+        assert_eq!(world.state.expired_backups(), []);
+
+        set_policy(&mut world, last(count));
+        jump(&mut world, 43_200_000);
+        assert_eq!(world.state.expired_backups().len(), expected);
+    }
+}

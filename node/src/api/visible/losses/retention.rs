@@ -26,14 +26,23 @@ impl CallerView {
         let old = before.backup_policies.get(&new.name).filter(|_| self.sees_row(&**new))?;
 
         let limits = lower_limits(&old.rules, &new.rules);
+        // The end of a pause can delete at once, which matters more than a delayed limit.
+        if new.former.is_some()
+            && !limits.is_empty()
+            && let Some(mut loss) = newly_expired(before, self.state(), &**new)
+        {
+            loss.message += &format!(", and more in a day: {}", limits.join(", "));
+            return Some(loss);
+        }
         if limits.is_empty() || old.rules.replica || new.rules.replica {
             return newly_expired(before, self.state(), &**new);
         }
 
         let what = if old.rules.store.is_some() { "backups" } else { "snapshots" };
         let limits = limits.join(", ");
+        let delay = if new.former.is_some() { "; this begins in a day" } else { "" };
         let message = format!(
-            "backup policy {} deletes the {what} that it no longer keeps: {limits}",
+            "backup policy {} deletes the {what} that it no longer keeps: {limits}{delay}",
             new.name
         );
         Some(loss_of(&**new, what, message))
