@@ -121,6 +121,27 @@ async fn undelete_ejects_a_deleted_cd_and_ends_the_failover_of_a_group() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn manifest_leaves_a_volume_attached_if_its_new_vm_cannot_take_it() {
+    let lab = Lab::start(1, 2, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    let manifest = "
+- {kind: vm, name: db, spec: {image: tiny, memory: 64M, host: host-0002}}
+- {kind: volume, name: data, spec: {size: 16M, vm: db}}
+";
+    shell.write("db.yaml", manifest);
+
+    shell.check(&[
+        ("vm create renamed --image tiny --memory 64M --host host-0001", 0, ""),
+        ("volume create data --size 16M", 0, ""),
+        ("vm attach renamed data", 0, ""),
+        ("apply -f db.yaml", 1, "volume data"),
+        ("volume get data", 0, "renamed"),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: a host reports its space once a minute"]
 async fn deletion_on_a_full_host_promises_no_undelete() {
     let simulator = Arc::new(OnceLock::new());

@@ -261,9 +261,13 @@ pub(super) async fn apply(session: &Session, object: &Described) -> Result<()> {
     let difference = Difference::read(session, object).await?;
     let calls = difference.calls()?;
 
-    // The plan could not know the effects of the objects before this one. A refusal recurs below.
-    if let Ok(checked) = cluster.check(&calls).await {
-        super::approve_effects(session, &checked).await?;
+    // The plan could not know the effects of the objects before this one.
+    match cluster.check(&calls).await {
+        Ok(checked) => super::approve_effects(session, &checked).await?,
+        // Half of a change can do harm, such as a detachment without the new attachment.
+        Err(error) if calls.len() > 1 && is_refusal(&error) => return Err(error),
+        // The call below gets the same error.
+        Err(_) => {}
     }
 
     if difference.current.is_some() {
