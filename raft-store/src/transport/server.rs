@@ -227,7 +227,7 @@ impl Peer for Service {
         self.peer_auth.caller(&request)?;
         let file: Digest = wire::decode(request.get_ref())?;
         let path = self.core.directories.shared.join(file.to_string());
-        Ok(Response::new(file::read(&path).await?))
+        file::read(&path, request.metadata()).await
     }
 
     type ConfirmStream = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;

@@ -274,3 +274,23 @@ async fn live_migration_from_a_qemu_that_loses_writes_has_a_warning() {
     assert!(warns("host drain host-0001"));
     cluster.lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: restarts a node during a download"]
+async fn download_resumes_after_a_broken_connection() {
+    let mut cluster = Cluster::start(3, 6).await;
+    let (home, mut images) = slow_images::create(&cluster.lab, &cluster.shell).await;
+    cluster.home = home;
+
+    let create =
+        |name| drop(cluster.run(&format!("vm create {name} --image slow --host TARGET --async")));
+    let _brake = images.remove(0).trickle(Duration::from_secs(10), || create("pilot"));
+    create("web");
+    cluster.await_output("vm get web", "is being copied to the").await;
+
+    cluster.lab.cluster.stop_node(home).await;
+    cluster.lab.cluster.start_node(home).await.unwrap();
+    cluster.await_output("operation list -l vm=web", "\"status\": \"done\"").await;
+    cluster.assert_success().await;
+    cluster.lab.cluster.stop().await;
+}

@@ -73,7 +73,10 @@ impl SlowImage {
             fs::rename(&next, &self.stored).unwrap();
 
             for (number, chunk) in self.content.chunks(CHUNK_BYTES).enumerate() {
-                pipe.write_all(chunk).unwrap();
+                if pipe.write_all(chunk).is_err() {
+                    // The node has stopped.
+                    return;
+                }
                 // The second half lasts for minutes, in case the machine is busy.
                 let delay = if number < CHUNKS / 2 { interval } else { Duration::from_secs(15) };
                 let _ = released.recv_timeout(delay);
