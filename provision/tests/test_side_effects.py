@@ -213,6 +213,52 @@ def test_unchanged_file_leaves_the_safeguards_of_others(tofu):
     assert get("vm get db")["spec"]["deletionProtection"]
     assert [(row["keep"], row["paused"]) for row in get("backup-policy list")] == [({"last": 5}, True)]
 
+    for days in 1, 2:
+        tofu.apply(edited | {"backup_policy.hourly": policy | {"keep": {"last": 2, "days": days}}})
+        assert get("backup-policy list")[0]["keep"] == {"last": 5, "days": days}
+
+
+def test_new_names_and_namesakes_lose_no_copy_of_a_disk(tofu):
+    def config(vm, image):
+        return IMAGE | {"vm.db": VM | {"name": vm}, "image.gold": {"name": image, "from_vm": ref("vm.db")}}
+
+    each = {"for_each": "${toset([novacron_vm.db.name])}", "depends_on": ["novacron_image.gold"]}
+    snapshot = {"snapshot.one": each | {"vm": "${each.key}", "name": "one"}}
+    tofu.apply(config("db", "gold") | snapshot)
+    tofu.write(config("main", "gold") | snapshot)
+    assert "add a `moved` block" in fails(tofu, "plan")
+
+    novacron("snapshot delete db one")
+    novacron("snapshot create db one")
+    assert "taken again by others" in tofu.apply(config("db", "golden"))
+    assert set(snapshots("db")) == {"one"}
+    assert {row["name"] for row in get("image list")} == {"os", "gold", "golden"}
+
+
+def test_labels_and_schedules_of_others_delete_no_vm(tofu):
+    novacron("image create first")
+    novacron("vm create foreign --image first --memory 64 --label a=b")
+    group = {"name": "web", "min": 0, "max": 1, "template": SMALL}
+    vm = VM | {"user_data": "#!/${jsonencode(data.novacron_vm.foreign.labels)}"}
+    tofu.apply(IMAGE | {"vm.db": vm, "vm_group.web": group}, data={"vm.foreign": {"name": "foreign"}})
+
+    run("novacron", "vm-group", "update", "web", "--schedule", "mon-sun 0-24=1")
+    for labels in {"a": "b", "owner": "bob"}, {}:
+        novacron("apply -f -", input=json.dumps([{"kind": "vm", "name": "foreign", "spec": {"labels": labels}}]))
+        assert tofu.plan() == {"vm.db": "update"}, tofu.text
+
+
+def test_plan_names_what_goes_with_a_replaced_vm(tofu):
+    volume = {"name": "data", "size_mib": 16, "vm": ref("vm.db", "id"), "delete_with_vm": True}
+    resources = IMAGE | {"vm.db": VM, "volume.data": volume, "snapshot.one": {"name": "one", "vm": ref("vm.db")}}
+    tofu.apply(resources)
+
+    actions = tofu.plan(resources | {"vm.db": VM | {"user_data": "#!/two"}})
+    assert actions == {"vm.db": "delete-create", "volume.data": "delete-create"}
+    assert "snapshot db/one is deleted with its VM" in tofu.text
+    tofu("apply", "plan")
+    novacron("volume undelete data --name old")
+
 
 def test_import_with_other_values_replaces_nothing(tofu):
     novacron("image create old")

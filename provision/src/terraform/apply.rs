@@ -199,6 +199,10 @@ impl Apply<'_> {
             vm::await_ready(&cluster, kind, &current, &planned).await?;
         }
 
+        // The next refresh must find the changes by others again that have stayed.
+        let changed: Vec<_> =
+            changed.into_iter().filter(|row| !difference.keeps_part_of(row)).collect();
+
         let object = read().await?;
         self.private.is_imported = false;
         self.private.record_configuration(kind, config);
@@ -214,8 +218,10 @@ impl Apply<'_> {
         let key = identity::key(self.kind, prior, &self.private);
         if let Some(current) = cluster.read(self.kind, &key).await? {
             if self.kind.name == "snapshot" {
-                self.destroy_snapshot(&cluster, key).await?;
-            } else {
+                if !identity::is_namesake(&current, &self.private) {
+                    self.destroy_snapshot(&cluster, key).await?;
+                }
+            } else if !self.private.is_superseded {
                 cluster.delete(self.kind, &current).await?;
                 self.run.record_deleted(self.kind, &current);
             }

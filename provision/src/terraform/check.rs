@@ -148,6 +148,11 @@ impl Planner<'_> {
 
         // The plan says that it is destroyed, which includes a detachment.
         run.outcome.warnings.retain(|warning| warning.what != "detach");
+        if identity::is_namesake(current, self.private) {
+            let summary =
+                format!("{} was taken again by others, and stays", self.kind.describe(current));
+            return Ok(vec![(summary, "`novacron snapshot delete` deletes it.".to_owned())]);
+        }
         if self.kind.name == "snapshot" {
             let summary = format!(
                 "{} is deleted for good, unless its VM is destroyed too",

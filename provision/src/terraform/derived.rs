@@ -28,7 +28,14 @@ pub(super) fn is_derived_change(old: &[u8], new: &[u8], quoted: &BTreeSet<String
     let is_quoted = |word: &&str| present.contains(word) || is_digest_of_any(word, quoted);
 
     let added = &words(&new) - &words(&old);
-    !added.is_empty() && added.iter().all(is_quoted)
+    if added.is_empty() {
+        // A quoted list may have lost items.
+        return quoted.iter().any(|value| {
+            new.matches(value.as_str()).count() > old.matches(value.as_str()).count()
+                && !value.is_empty()
+        });
+    }
+    added.iter().all(is_quoted)
 }
 
 /// Whether the word is a digest that Terraform's functions make of one of the values, or its start.

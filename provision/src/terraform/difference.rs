@@ -9,6 +9,7 @@ use super::{
     private::Private,
     refresh::{CHANGED_SECRET, without_secrets},
     run::Run,
+    safeguard::has_retentions,
     schema::is_check_of_creation,
     value::{at, is_absent, set_at},
     vm,
@@ -126,6 +127,11 @@ impl Difference<'_> {
         cluster.pending(self.kind, (current, &self.wanted_of(current)), candidates).await
     }
 
+    /// Whether an edit of the attribute leaves the fields that only others have changed.
+    pub(super) fn keeps_part_of(&self, attribute: &Attribute) -> bool {
+        has_retentions(attribute) && self.private.drift.contains_key(&attribute.name)
+    }
+
     /// Returns the calls that give the object its `pending` attributes.
     pub(super) fn calls(&self, current: &Values, pending: &[&'static Attribute]) -> Vec<Call> {
         let mut wanted = self.wanted_of(current);
@@ -137,6 +143,17 @@ impl Difference<'_> {
                 && pending.iter().all(|attribute| attribute.name != *name)
         };
         wanted.extend(self.kind.complete(current).into_iter().filter(|(name, _)| stays(name)));
+
+        let prior = self.kind.complete(self.prior);
+        for attribute in pending.iter().filter(|attribute| self.keeps_part_of(attribute)) {
+            let name = &attribute.name;
+            let Some(Value::Object(fields)) = wanted.get_mut(name) else { continue };
+            for Attribute { name: field, .. } in attribute.inputs() {
+                if *get(fields, field) == get(&prior, name)[field] {
+                    fields.insert(field.clone(), get(current, name)[field].clone());
+                }
+            }
+        }
 
         let (rebuilt, others): (Vec<&Attribute>, Vec<&Attribute>) =
             pending.iter().partition(|attribute| vm::rebuilds(self.state, attribute));

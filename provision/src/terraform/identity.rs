@@ -72,12 +72,21 @@ pub(super) async fn record(
     let predecessors = ids(object).filter(|id| *id != text(object, "id"));
     private.predecessors.extend(predecessors.map(str::to_owned));
 
+    if kind.name == "snapshot" && private.taken_at.is_none() {
+        private.taken_at = get(object, "created_at").as_str().map(str::to_owned);
+    }
+
     if let Some(path) = origin_path(kind).filter(|_| private.origin.is_none()) {
         // A clone knows the present name of its source.
         let name = Some(&get(object, "cloned_from")["vm"]).filter(|name| name.is_string());
         let origin = read_vm(cluster, state, name.unwrap_or(at(state, path))).await;
         private.origin = origin.map(|vm| text(&vm, "id").to_owned());
     }
+}
+
+/// Whether others have taken this snapshot under the name of the resource's.
+pub(super) fn is_namesake(snapshot: &Values, private: &Private) -> bool {
+    private.taken_at.as_deref().is_some_and(|time| time != text(snapshot, "created_at"))
 }
 
 /// Whether the object stays as it is although the attribute that names its origin has changed. That holds for another

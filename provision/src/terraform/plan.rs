@@ -68,6 +68,7 @@ impl Planner<'_> {
             None => None,
         };
         self.run.ensure_not_moved(self.kind, None, Some(&wanted))?;
+        self.run.ensure_not_moved(self.kind, None, self.with_id_of_vm(&wanted).await.as_ref())?;
 
         let mut warnings = match &replaced {
             Some(current) => {
@@ -87,8 +88,31 @@ impl Planner<'_> {
         Ok(Plan { state: Some(state), replaces: Vec::new(), warnings })
     }
 
+    /// Returns a new snapshot with the id of its VM, which may have had another name. `None` if the VM is new too.
+    async fn with_id_of_vm(&self, wanted: &Values) -> Option<Values> {
+        if self.kind.name != "snapshot" {
+            return None;
+        }
+
+        let id = match self.run.vm(text(wanted, "project"), text(wanted, "vm")) {
+            Some(Fate::Changed(id)) => id.into(),
+            Some(Fate::Created | Fate::Replaced(_) | Fate::Deleted(_)) => return None,
+            None => {
+                identity::read_vm(self.cluster, wanted, get(wanted, "vm")).await?.remove("id")?
+            }
+        };
+        let mut snapshot = wanted.clone();
+        snapshot.insert("vm".to_owned(), id);
+        Some(snapshot)
+    }
+
     async fn deletion(&self, prior: &Values) -> Result<Plan> {
         self.run.ensure_not_moved(self.kind, Some(prior), None)?;
+        self.run.ensure_not_moved(
+            self.kind,
+            Some(&identity::key(self.kind, prior, self.private)),
+            None,
+        )?;
 
         let warnings = match self.read(prior).await? {
             Some(current) => self.check_deletion(&current).await?,
@@ -138,6 +162,14 @@ impl Planner<'_> {
         warnings.extend(earlier.map(|name| Reason::Earlier.warning(kind, prior, name)));
         warnings.extend(surprises::empty_objects(changed.iter().copied(), config));
 
+        if kind.name == "snapshot" && run.destroys(private.origin.as_deref().unwrap_or_default()) {
+            let summary = format!(
+                "{} is deleted with its VM, and taken again only in the next run",
+                kind.describe(prior)
+            );
+            warnings.push((summary, "To take it in the same run, name the VM by `id`.".to_owned()));
+        }
+
         let has_work =
             !changed.is_empty() || vm::allows_restart_now(prior, &state) || has_expired(prior);
         let current = if has_work { self.read(prior).await? } else { None };
@@ -155,6 +187,14 @@ impl Planner<'_> {
         if has_expired(prior) {
             planned.insert(EXPIRES_AT.to_owned(), unknown());
             causes.push(EXPIRES_AT);
+        }
+
+        // An update would come too late for a volume that its VM takes along.
+        let goes_with_vm =
+            [&current, &wanted].iter().all(|volume| *get(volume, "delete_with_vm") == true);
+        if goes_with_vm && has_unknown(get(&wanted, "vm")) && run.destroys(text(&current, "vm_id"))
+        {
+            causes.push("vm");
         }
 
         if causes.is_empty() {
@@ -275,6 +315,16 @@ fn has_expired(state: &Values) -> bool {
     end.is_ok_and(|end| end <= jiff::Timestamp::now())
 }
 
+/// Whether a replaced object stays in the cluster, since nothing could bring its data back.
+pub(super) fn outlives_replacement(
+    kind: &Kind,
+    prior: &Values,
+    causes: &[impl AsRef<str>],
+) -> bool {
+    let has_new_key = causes.iter().any(|cause| kind.key.iter().any(|name| name == cause.as_ref()));
+    has_new_key && (kind.name == "snapshot" || !get(prior, "from_vm").is_null())
+}
+
 fn replacement_warning(kind: &Kind, prior: &Values, causes: &[&str]) -> Warning {
     let subject = kind.describe(prior);
     if causes == [EXPIRES_AT] {
@@ -289,7 +339,12 @@ fn replacement_warning(kind: &Kind, prior: &Values, causes: &[&str]) -> Warning 
         "vm-group" => ", and its VMs lose their disks",
         "volume" => ", and loses its data",
         "snapshot" => ", and stays with its VM until `novacron snapshot delete`",
-        "image" if !get(prior, "from_vm").is_null() => " by a copy of the VM's present disk",
+        "image" if outlives_replacement(kind, prior, causes) => {
+            " by a copy of the VM's present disk, and stays until `novacron image retire`"
+        }
+        "image" if !get(prior, "from_vm").is_null() => {
+            " by a copy of the VM's present disk, and is lost for good"
+        }
         _ => "",
     };
     (format!("{subject} is replaced{loss}"), format!("Changed: {}.", causes.join(", ")))

@@ -34,6 +34,9 @@ pub(super) struct Private {
     /// The id of the VM from which the object was made.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) origin: Option<String>,
+    /// The time at which a snapshot was taken, since it has no id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) taken_at: Option<String>,
     /// The ids of the VMs whose guest this one continues.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) predecessors: BTreeSet<String>,
@@ -57,7 +60,7 @@ pub(super) struct Private {
     /// Only in a plan: the key of the present object, for the second half of a replacement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaced: Option<Values>,
-    /// Only in a plan: whether a new value causes the replacement, and not `-replace`.
+    /// Only in a plan: whether the replacement leaves the old object in the cluster.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_superseded: bool,
 }

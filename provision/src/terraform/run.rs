@@ -8,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 
 use super::snapshots::Snapshots;
-use crate::{Invalid, Kind, Role, Values, get, mentions, text};
+use crate::{Invalid, Kind, Role, Shape, Values, get, mentions, text};
 
 /// What the run does with an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,17 @@ fn add_new_values(values: &mut BTreeSet<String>, kind: &Kind, old: &Values, new:
     for attribute in differing.filter(|row| !row.input.secret) {
         let value = get(new, &attribute.name);
         add_texts(values, value);
-        if attribute.role == Role::Input && value.is_number() {
+        if let (Shape::Map(_), Value::Object(entries)) = (&attribute.shape, value) {
+            values.extend(entries.keys().cloned());
+        }
+
+        // As `jsonencode` writes it.
+        if value.is_array()
+            || value.is_object()
+            || (attribute.role == Role::Input && value.is_number())
+        {
+            let mut value = value.clone();
+            value.sort_all_objects();
             values.insert(value.to_string());
         }
     }

@@ -14,6 +14,7 @@ pub(super) fn keeps_more(kind: &Kind, attribute: &Attribute, old: &Value, new: &
             *new == true
         }
         ("volume", "delete_with_vm") => *old == true,
+        ("vm-group", "schedule" | "target") => true,
         ("vm", "failover") => *old == "rebuild",
         ("backup-policy", "keep") | ("vm-group", "min" | "max") => Attribute::shrinks(new, old),
         ("backup-policy", "keep_deleted_seconds") => ends_later(old.as_u64(), new.as_u64()),
@@ -28,6 +29,11 @@ pub(super) fn keeps_more(kind: &Kind, attribute: &Attribute, old: &Value, new: &
         }
         _ => false,
     }
+}
+
+/// Whether the attribute is an object with retentions, of which an edit changes only those that it touches.
+pub(super) fn has_retentions(attribute: &Attribute) -> bool {
+    ["keep", "remote"].contains(&attribute.name.as_str())
 }
 
 /// `None` stands for no end.

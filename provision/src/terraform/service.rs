@@ -16,7 +16,7 @@ use super::{
     Warning,
     apply::Apply,
     config,
-    plan::{Plan, Planner},
+    plan::{Plan, Planner, outlives_replacement},
     plugin::{self, Diagnostic, diagnostic::Severity},
     private::{ClusterName, Private, ensure_known},
     refresh,
@@ -295,8 +295,8 @@ impl Provider {
             planner.plan(prior.as_ref(), config.as_ref()).await?;
 
         // If Terraform replaces the object, it plans the successor with this private state.
-        if prior.is_some() {
-            private.is_superseded = !replaces.is_empty();
+        if let Some(prior) = &prior {
+            private.is_superseded = outlives_replacement(kind, prior, &replaces);
         }
         private.replaced = prior.map(|mut key| {
             key.retain(|name, _| name == "id" || kind.key.contains(name));
