@@ -10,7 +10,7 @@ use domain::{
 
 use crate::DriverError;
 
-/// A copy of a volume or of a VM's own disks, as far as its name tells.
+/// A copy of a volume or of a VM's own disks, identified by its name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ListedCopy {
     /// Its owner, number and pool.

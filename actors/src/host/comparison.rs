@@ -55,8 +55,8 @@ async fn report(
     let driver = context.host.driver.listing()?;
     let mut listed = with_timeout(driver.list_copies(pool.as_ref())).await?;
     listed.retain(|copy| copy.set_aside.is_none() && state.has_disk_owner(copy.files.owner));
-    // Older copies first, in the order in which the moves happened.
-    listed.sort();
+    // VMs first, so that volumes find their snapshots. Then in the order in which the moves happened.
+    listed.sort_by_key(|copy| (std::cmp::Reverse(copy.files.owner), copy.files.copy));
 
     for batch in listed.chunks(BATCH) {
         let calls: Vec<_> =

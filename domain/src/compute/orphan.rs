@@ -8,7 +8,7 @@
 //!  any other copy                       ──► an orphan, until an admin adopts or deletes it
 //! ```
 //!
-//! Orphans have no rows. They are listed on request, and [`State::needs_copy`] tells them from the other disks.
+//! Orphans have no rows. They are listed on request, and [`State::needs_copy`] separates them from the other disks.
 
 mod adopt;
 mod comparison;

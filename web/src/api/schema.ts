@@ -145,6 +145,25 @@ export interface components {
             /** @description Name or id. */
             provider?: string;
         };
+        AdoptOrphanedDiskRequest: {
+            /** @description Cut the power of its guest, if that is running. */
+            endGuest?: boolean;
+            /** @description Adopt it although it may belong to another cluster, or has a newer copy. With end_guest, also although another host holds it. */
+            force?: boolean;
+            /** @description The orphan's host: name or id. */
+            host?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The name of the new VM or volume. With the name of the orphan's owner, that one switches to this copy. */
+            name?: string;
+            /** @description The orphan's id from ListOrphanedDisks. */
+            orphan?: string;
+            /** @description The project that gets it. Empty for `default`. */
+            project?: string;
+            /** @description The configuration of a VM. Its disks, pool and encryption are those of the orphan. Only a VM that boots the kernel of an image needs to name an image. */
+            spec?: components["schemas"]["VmSpec"];
+            /** @description Create the VM without starting it. */
+            stopped?: boolean;
+        };
         AdoptVmRequest: {
             /** @description Adopt it although something would be lost, as GetAdoptableVm lists it. */
             acceptLosses?: boolean;
@@ -1509,6 +1528,7 @@ export interface components {
             version?: number;
         };
         DeleteOrphanResponse: Record<string, never>;
+        DeleteOrphanedDiskResponse: Record<string, never>;
         DeleteSessionResponse: Record<string, never>;
         /** @description A VM that was deleted, and can be brought back. It counts in no quota, and its name is free. */
         DeletedVm: {
@@ -1846,7 +1866,7 @@ export interface components {
             readonly bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             readonly bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes, encryption or hardware. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, encrypt disks, and provide hardware version 2, CD drives and devices. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes, encryption, hardware or list_disks. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, encrypt disks, provide hardware version 2, CD drives and devices, and list the disks in its storage. */
             readonly capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             readonly cpu?: string;
@@ -2120,6 +2140,8 @@ export interface components {
         IncomingVm: {
             /** @description The id of the cluster that runs it, if it is passive and that is known. */
             activeIn?: string;
+            /** @description Whether it waits for an image or for disks that make progress. */
+            advancing?: boolean;
             /**
              * Format: uint64
              * @description The fence for these blocks. If it changes, all blocks of the snapshot must be written again.
@@ -2477,6 +2499,12 @@ export interface components {
             operations?: components["schemas"]["Operation"][];
             /** Format: uint64 */
             revision?: string;
+        };
+        ListOrphanedDisksResponse: {
+            /** @description At most 1000. */
+            orphans?: components["schemas"]["OrphanedDisk"][];
+            /** @description The hosts and pools that could not be listed, each with the reason. */
+            problems?: string[];
         };
         ListOrphansResponse: {
             /** @description At most 1000. */
@@ -3215,6 +3243,36 @@ export interface components {
             sizeBytes?: string;
             /** @description The id of the VM that the disks belonged to. */
             vm?: string;
+        };
+        /** @description A volume or a VM's own disks, on a host or in a pool, that the cluster does not use. */
+        OrphanedDisk: {
+            /** @description Whether it is encrypted. */
+            encrypted?: boolean;
+            /** @description Whether it may belong to another cluster: it is in a pool, and no host that responded has used it. */
+            foreign?: boolean;
+            /** @description The host that adopts or deletes it. */
+            host?: string;
+            /** @description vm or volume. */
+            kind?: string;
+            /** @description The name of that VM or volume, if known. */
+            name?: string;
+            /** @description The id to adopt or delete it by. */
+            orphan?: string;
+            /** @description The id of the VM or volume that it belonged to. */
+            owner?: string;
+            /** @description Its pool; empty if it is on the host. */
+            pool?: string;
+            /** @description The project of that VM or volume, if known. */
+            project?: string;
+            /** @description Why it is orphaned. */
+            reason?: string;
+            /**
+             * Format: uint64
+             * @description The total size of its disks as a guest sees them, MiB; absent if it is unknown.
+             */
+            sizeMib?: string;
+            /** @description unused, running (its VM's guest runs on the host), in_use (another process has it open), incomplete or unreadable. */
+            status?: string;
         };
         /** @description The response to an accepted change. */
         Outcome: {
@@ -6077,10 +6135,10 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description restart_needed, rollout, cluster_wide, managed, disks, purge, reboot, detach, expiry, unprotected or unplaceable. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
+             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, disks, purge, reboot, detach, expiry, unprotected or unplaceable. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
              * @enum {string}
              */
-            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable";
+            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "lost_writes" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable";
         };
         WatchResponse: {
             /** Format: uint64 */
@@ -6195,6 +6253,7 @@ export type AddMemberRequest = components['schemas']['AddMemberRequest'];
 export type Address = components['schemas']['Address'];
 export type AddressPool = components['schemas']['AddressPool'];
 export type AdjustPricesRequest = components['schemas']['AdjustPricesRequest'];
+export type AdoptOrphanedDiskRequest = components['schemas']['AdoptOrphanedDiskRequest'];
 export type AdoptVmRequest = components['schemas']['AdoptVmRequest'];
 export type AdoptableVm = components['schemas']['AdoptableVm'];
 export type Advice = components['schemas']['Advice'];
@@ -6275,6 +6334,7 @@ export type Credential = components['schemas']['Credential'];
 export type Currency = components['schemas']['Currency'];
 export type DataKey = components['schemas']['DataKey'];
 export type DeleteOrphanResponse = components['schemas']['DeleteOrphanResponse'];
+export type DeleteOrphanedDiskResponse = components['schemas']['DeleteOrphanedDiskResponse'];
 export type DeleteSessionResponse = components['schemas']['DeleteSessionResponse'];
 export type DeletedVm = components['schemas']['DeletedVm'];
 export type DeletedVolume = components['schemas']['DeletedVolume'];
@@ -6346,6 +6406,7 @@ export type ListMigrationPoliciesResponse = components['schemas']['ListMigration
 export type ListNetworksResponse = components['schemas']['ListNetworksResponse'];
 export type ListOffersResponse = components['schemas']['ListOffersResponse'];
 export type ListOperationsResponse = components['schemas']['ListOperationsResponse'];
+export type ListOrphanedDisksResponse = components['schemas']['ListOrphanedDisksResponse'];
 export type ListOrphansResponse = components['schemas']['ListOrphansResponse'];
 export type ListPoolsResponse = components['schemas']['ListPoolsResponse'];
 export type ListProjectsResponse = components['schemas']['ListProjectsResponse'];
@@ -6397,6 +6458,7 @@ export type Offers = components['schemas']['Offers'];
 export type Operation = components['schemas']['Operation'];
 export type OperationStep = components['schemas']['OperationStep'];
 export type Orphan = components['schemas']['Orphan'];
+export type OrphanedDisk = components['schemas']['OrphanedDisk'];
 export type Outcome = components['schemas']['Outcome'];
 export type PauseVmGroupRequest = components['schemas']['PauseVmGroupRequest'];
 export type Picture = components['schemas']['Picture'];

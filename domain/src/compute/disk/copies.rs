@@ -70,6 +70,9 @@ pub struct Copies {
     /// The layers of a volume that no snapshot is known for. They become snapshots of its next VM. Since protocol 8.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub found_layers: Vec<Layer>,
+    /// The `since` of a volume's attachment, if the volume was found open after a restore. Since protocol 8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub found_open: Option<Layer>,
 }
 
 impl Copies {

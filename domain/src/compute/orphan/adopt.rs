@@ -37,7 +37,7 @@ pub struct OrphanAdoption {
     pub vm: Option<VmRequest>,
 }
 
-/// The part of an adopted VM that its disks do not tell.
+/// The part of an adopted VM that cannot be read from its disks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct VmRequest {

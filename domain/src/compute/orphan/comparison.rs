@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::{FoundCopy, follow::follow, layers};
 use crate::{
     Draft, Revision, State,
-    disk::DiskPlace,
+    disk::{DiskOwner, DiskPlace},
     host::{Capability, Capacity, Host},
-    id::HostId,
+    id::{HostId, VmId},
     reconcile::{Effect, reconcile},
+    volume::Volume,
 };
 
 /// A host's part in the comparison.
@@ -68,6 +69,22 @@ impl State {
             .collect();
         let position = usize::try_from(self.now_ms / ROTATION_MS).ok()?.checked_rem(hosts.len())?;
         Some(hosts[position].id)
+    }
+
+    /// Explains why a VM must not start: one of its volumes was open, although its guest has not run since the restore.
+    /// The start would cut off the guest that got the volume after the backup.
+    pub(crate) fn why_volume_is_taken(&self, vm: VmId) -> Option<String> {
+        self.instance_of(vm)
+            .filter(|instance| instance.inherited && instance.phase.is_powered_off())?;
+        let volume = self.volumes_of(vm).find(|volume| {
+            volume.attached.is_some_and(|attached| Some(attached.since) == volume.copies.found_open)
+        })?;
+
+        Some(format!(
+            "the cluster was recovered, and another guest may have volume {}; see `novacron orphan list`, stop this VM \
+             with --force, detach the volume, and attach it to the right VM",
+            volume.name
+        ))
     }
 
     /// Explains why a host awaits the comparison. It names no host or pool, because members of projects read it.
@@ -134,6 +151,7 @@ pub(super) fn compare(
     for found in copies {
         if follow(draft, host.id, found) {
             layers::keep_unknown(draft, found, machine.comparison.known_until);
+            record_use(draft, found);
         }
         reconcile(draft);
     }
@@ -155,5 +173,18 @@ pub(super) fn compare(
                 machine.comparison.awaited.remove(&place);
             }));
         }
+    }
+}
+
+/// Records whether a volume is open.
+fn record_use(draft: &mut Draft, found: &FoundCopy) {
+    let DiskOwner::Volume(id) = found.files.owner else { return };
+    let Some(old) = draft.state().volumes.get(&id) else { return };
+
+    let mut volume = Volume::clone(old);
+    volume.copies.found_open =
+        old.attached.filter(|_| found.is_in_use).map(|attached| attached.since);
+    if volume != **old {
+        draft.put(volume);
     }
 }

@@ -55,7 +55,14 @@ pub(crate) fn keep_volume_layers(draft: &mut Draft, id: VolumeId) {
     let mut volume = Volume::clone(old);
     for layer in mem::take(&mut volume.copies.found_layers) {
         if !draft.state().kept_layers_of(id).any(|kept| kept == layer) {
-            keep_in_snapshot(draft, vm, layer, Some(&volume));
+            // Another VM may have had the volume when the snapshot was taken.
+            let taken = draft
+                .state()
+                .snapshots_of(vm)
+                .chain(draft.state().snapshots.values())
+                .find(|row| row.layer == layer && row.project == volume.project);
+            let owner = taken.map_or(vm, |row| row.vm);
+            keep_in_snapshot(draft, owner, layer, Some(&volume));
         }
     }
     draft.put(volume);
@@ -79,7 +86,7 @@ fn keep_in_snapshot(draft: &mut Draft, id: VmId, layer: Layer, volume: Option<&V
     snapshot.volumes.extend(volume.map(|volume| (volume.id, volume.name.clone())));
     draft.put(snapshot);
 
-    // Hosts are told of snapshots only if the VM has had a change.
+    // Hosts get a VM's snapshots only if its count of changes is above 0.
     if vm.changes == 0 {
         draft.put(Vm { changes: 1, ..Vm::clone(&vm) });
     }

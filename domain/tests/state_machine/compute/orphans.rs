@@ -259,3 +259,20 @@ fn open_copy_from_a_failover_is_followed_although_its_number_is_lower() {
     compare_host(&mut world, 1, vec![FoundCopy { is_in_use: true, ..vm_copy(0) }]);
     assert_eq!(world.state.vms[&id(1)].copies.current, 0);
 }
+
+#[test]
+fn vm_does_not_start_with_a_volume_that_another_guest_has_open() {
+    for (is_in_use, expected) in [(false, Action::Start), (true, Action::Idle)] {
+        let mut world = after_restore(world());
+        report(&mut world, id(1), ObservedState::Ready, 0);
+        compare(&mut world, 1, POOL(), Vec::new());
+        compare_host(
+            &mut world,
+            1,
+            vec![FoundCopy { is_in_use, ..found(DiskOwner::Volume(id(1)), 0) }],
+        );
+
+        world.state.now_ms += novacron_domain::limit::HOST_INSPECTION_MS;
+        assert_eq!(next_action(&world, 1), expected);
+    }
+}

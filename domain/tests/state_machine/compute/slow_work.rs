@@ -96,7 +96,7 @@ pub(crate) fn wait(world: &World, done_mib: u64) -> Command {
     Command::Instance(InstanceCommand::Report(vec![report]))
 }
 
-/// Lets time pass while the hosts keep their leases.
+/// Advances the clock while the hosts keep their leases.
 fn pass(world: &mut World, ms: u64) {
     world.now_ms += ms;
     let leases = world.state.hosts.values().map(|host| (host.id, host.fence)).collect();

@@ -224,7 +224,7 @@ impl HostFiles<'_> {
             rename_durably(&from, &to).map_err(io(ORPHAN))?;
         }
 
-        // Of a volume that was set aside, only the description is left.
+        // An orphaned volume's directory has only the description left.
         match copy.set_aside.as_ref().map(|id| self.orphans_directory().join(id)) {
             Some(rest) if rest.exists() => std::fs::remove_dir_all(rest).map_err(io(ORPHAN)),
             Some(_) | None => Ok(()),

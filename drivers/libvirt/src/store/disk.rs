@@ -97,7 +97,7 @@ impl Disk {
         }
     }
 
-    /// Its qcow2 layers. `None` if the storage keeps snapshots itself, so that QEMU has no layers to switch or merge.
+    /// The disk's qcow2 layers. `None` if the storage keeps snapshots itself, so that QEMU has no layers to switch or merge.
     pub(crate) fn layered(&self) -> Option<LayeredDisk> {
         self.require_layered().ok()
     }

@@ -16,7 +16,7 @@ use crate::{
     libvirt::error::io,
 };
 
-/// Records and messages have it as text: a path, or `rbd:POOL/IMAGE`. It is no [`Path`], so code that would open a Ceph
+/// Records and messages have it as text: a path, or `rbd:POOL/IMAGE`. It is not a [`Path`], so code that would open a Ceph
 /// image as a file does not compile.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "PathBuf", into = "PathBuf")]
@@ -121,7 +121,7 @@ impl DiskPath {
         }
     }
 
-    /// Whether a newer layer can take its place. That is not so for a seed or a CD.
+    /// Whether a newer layer can take its place. False for a seed or a CD.
     pub(crate) fn is_layer(&self) -> bool {
         self.as_path().is_none_or(encryption::is_layer)
     }
