@@ -148,6 +148,14 @@ pub fn tolerate<T>(kind: ErrorKind, result: Result<T>) -> Result<()> {
     result.map(drop).or_else(|error| if error.kind() == kind { Ok(()) } else { Err(error) })
 }
 
+/// The program's own last message, or else the last line of the library's log. That log can continue after the message.
+fn reason_in(stderr: &str) -> Option<&str> {
+    let lines = || stderr.lines().rev().map(str::trim).filter(|line| !line.is_empty());
+    let has_timestamp = |line: &str| line.starts_with(|char: char| char.is_ascii_digit());
+
+    lines().find(|line| !has_timestamp(line)).or_else(|| lines().next())
+}
+
 /// Whether `rados` has reached the pool, and not found the object there.
 fn is_missing_object(reason: &str) -> bool {
     let steps = ["error getting omap", "error listing watchers", "error removing"];
@@ -211,9 +219,7 @@ impl CephPool {
     fn result(&self, program: &str, output: &Output) -> Result<String> {
         let (user, conf) = (&self.user, self.conf.display());
         let stderr = String::from_utf8_lossy(&output.stderr);
-        // Earlier lines are the library's log.
-        let reason =
-            stderr.lines().map(str::trim).rfind(|line| !line.is_empty()).unwrap_or(program);
+        let reason = reason_in(&stderr).unwrap_or(program);
         let lacks_key = stderr.contains("keyring") && stderr.contains("connect");
         // The programs exit with the error's number. `timeout` kills itself along with its child.
         let code = match output.status.code() {
@@ -356,5 +362,19 @@ impl CephPool {
         print.args(["--print-key", "--name", &format!("client.{}", self.user)]).arg(keyring);
         let key = self.result("ceph-authtool", &super::output(&mut print, TIMEOUT)?)?;
         Ok(Some(key.trim().to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn late_log_line_does_not_hide_the_reason() {
+        let log = "2027-01-02T18:57:18.713+0000 7f0f776446c0 -1 monclient: no authorizer?";
+        let reason = "error getting omap key set vms/a: (2) No such file or directory";
+
+        assert_eq!(reason_in(&format!("{log}\n{reason}\n{log}\n")), Some(reason));
+        assert_eq!(reason_in(log), Some(log));
     }
 }
