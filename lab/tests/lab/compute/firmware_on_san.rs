@@ -107,6 +107,8 @@ async fn tpm_migrates_fails_over_and_rolls_back() {
 
     println!("the TPM changes, and its host hangs");
     b.host.run("kill -STOP $(cat /run/libvirt/qemu/*-*.pid)").unwrap();
+    // A save of the earlier state must not end after the change, or it would pass for that of the new one.
+    await_saved(b, &launch);
     b.host.run(&format!("printf changed >>{}", tpm_file(&launch))).unwrap();
     await_saved(b, &launch);
     let last = tpm(b, &launch);
