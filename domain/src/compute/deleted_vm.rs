@@ -37,6 +37,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Feature, Revision, State,
     disk::{CopyLocation, DiskOwner, DiskPlace, OwnsDisks},
+    hooks,
     id::{HostId, ImageId, VmId, VolumeId},
     name::Name,
     rejected::{Reason, Rejected},
@@ -305,8 +306,8 @@ impl State {
 
     /// Whether a deleted VM was in a group. Rollouts leave many of these, so they are purged first, and hold no address.
     pub(crate) fn is_deleted_member(&self, id: VmId) -> bool {
-        let member = self.deleted_vms.get(&id).and_then(|row| row.vm.group.as_ref());
-        self.has(Feature::LastingUndelete) && member.is_some_and(|member| !member.protected)
+        self.has(Feature::LastingUndelete)
+            && self.deleted_vms.get(&id).is_some_and(|row| hooks::is_replaceable(&row.vm))
     }
 
     /// Whether a VM that can be undeleted needs the image.

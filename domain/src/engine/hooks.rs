@@ -69,6 +69,16 @@ pub(crate) fn start_hold(state: &State, vm: &Vm) -> Option<StartHold> {
     state.possible_owner(vm).map(|_| StartHold::Polled)
 }
 
+/// Whether a feature has created a VM from its template, and chosen its failover.
+pub(crate) const fn is_from_template(vm: &Vm) -> bool {
+    vm.group.is_some()
+}
+
+/// Whether a feature may replace a VM without asking its user.
+pub(crate) fn is_replaceable(vm: &Vm) -> bool {
+    vm.group.as_ref().is_some_and(|member| !member.protected)
+}
+
 /// Returns why a host cannot have a VM's disks, as a phrase for a placement summary.
 pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     remote::host_refusal(state, vm, host)

@@ -95,7 +95,7 @@ fn spec_for_undelete(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
             drive.take_if(|image| state.image_in(&vm.project, image).is_none());
         }
         // A user undeletes a member of a group for its disks, which `rebuild` would give up.
-        if vm.group.is_some() && spec.failover == Failover::Rebuild {
+        if hooks::is_from_template(vm) && spec.failover == Failover::Rebuild {
             spec.failover = Failover::Stay;
         }
     }
