@@ -144,6 +144,18 @@ impl JobContext {
         Ok(output)
     }
 
+    /// Checks that this node can open a store.
+    pub(crate) async fn open(&self, state: &State, store: &Name) -> Result<(), String> {
+        const TIMEOUT: Duration = Duration::from_secs(30);
+
+        let tracker = Tracker::default();
+        let opening = self.run(state, store, Task::Open { create: false }, 0, &tracker);
+        match tokio::time::timeout(TIMEOUT, opening).await {
+            Ok(opened) => opened.map(drop).map_err(|failure| failure.message),
+            Err(_) => Err(format!("it did not respond within {TIMEOUT:?}")),
+        }
+    }
+
     /// Adds a fact to a store's row, if the protocol in force has a place for it.
     async fn record(&self, state: &State, store: &Name, report: Report) {
         let command = Command::BackupStore(StoreCommand::Record { store: store.clone(), report });

@@ -153,6 +153,7 @@ impl ImageFiles {
             let first = usize::try_from(store.node()).unwrap_or(0) % holders.len();
             holders.rotate_left(first);
         }
+        holders.sort_by_key(|holder| view.state.is_far(*holder));
         let mut errors = Vec::new();
         for holder in holders {
             let full_percent = view.state.setting(Key::DiskFullPercent);

@@ -258,6 +258,7 @@ fn may_change_plan(state: &State, since: Revision) -> bool {
                 | Change::Provider(_)
                 | Change::HostLink(_)
                 | Change::Host(_)
+                | Change::Node(_)
                 | Change::Setting(_)
                 | Change::DataKey(_)
         )

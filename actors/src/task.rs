@@ -23,6 +23,7 @@ mod protection {
     pub(super) mod backup_policies;
     pub(super) mod backup_stores;
     pub(super) mod replicas;
+    pub(super) mod store_access;
 }
 
 mod sites {

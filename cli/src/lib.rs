@@ -38,6 +38,7 @@ mod when;
 pub use access::{Access, AccessOptions, NewAccessFile};
 pub use command::{
     Command,
+    cluster::far::{FarOptions, describe_far},
     cluster::{
         other_receiver_failures,
         shutdown::{ShutdownEnd, shut_down},

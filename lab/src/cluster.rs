@@ -128,7 +128,9 @@ impl Cluster {
         let tokens: Vec<String> = tokens.map(str::to_owned).collect();
         for (number, token) in (1..cluster.options.nodes).zip(tokens) {
             report(&format!("node {} joins", number + 1));
-            cluster.novacron(number, &["join", &token])?;
+            let is_far = number + cluster.options.far_nodes >= cluster.options.nodes;
+            let far: &[&str] = if is_far { &["--far", "--for", "default"] } else { &[] };
+            cluster.novacron(number, &[&["join", &token], far].concat())?;
             cluster.start_node(number)?;
             cluster.await_ready(number).await?;
         }

@@ -55,7 +55,7 @@ impl Guest {
         let (kernel, initrd) = (self.kernel.to_string_lossy(), self.initrd.to_string_lossy());
         let files = ["--kernel", &*kernel, "--initrd", &*initrd];
         cluster.novacron(0, &[&["image", "create", image], files.as_slice()].concat())?;
-        let copies = cluster.access.endpoints.len().min(IMAGE_COPIES);
+        let copies = cluster.near_nodes().min(IMAGE_COPIES);
         let wait = Wait::start();
         loop {
             let shown = cluster.novacron(0, &["image", "get", image, "-o", "json"])?;

@@ -244,7 +244,7 @@ impl DevCluster {
             api_address: &api_address,
             hosts: Vec::new(),
         };
-        node_setup::join(&setup, token).await.map(drop)
+        node_setup::join(&setup, token, None).await.map(drop)
     }
 
     async fn start_daemon(&self, number: usize) -> Result<Daemon> {

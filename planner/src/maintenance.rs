@@ -104,8 +104,9 @@ fn machine_obstacle(
     if let Some(host) = state.machines_of(node.id).find(|host| !host.is_guest_state_known()) {
         return Some(format!("host {} is lost", host.name));
     }
-    // A cluster of one machine has no other guests that would miss the quorum.
-    let is_needed = voters.all.contains(&node.id) && voters.spare == 0 && state.nodes.len() > 1;
+    // A site of one machine has no other guests that would miss the quorum.
+    let is_needed =
+        voters.all.contains(&node.id) && voters.spare == 0 && state.near_node_count() > 1;
     is_needed.then(|| "the other voters would have no quorum without it".to_owned())
 }
 

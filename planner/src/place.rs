@@ -19,7 +19,7 @@ pub use target::{DrainOutcome, next_evacuations, plan_drain, plan_migration_targ
 pub use wake::{can_wake_for_migration, host_to_wake_for, hosts_to_wake};
 
 use std::{
-    collections::{BTreeMap, BinaryHeap},
+    collections::{BTreeMap, BTreeSet, BinaryHeap},
     sync::Arc,
 };
 
@@ -53,6 +53,8 @@ struct Candidate<'a> {
     overhead_mib: u64,
     /// The capacity of this plan's placements here that can fail over.
     failover_load: Capacity,
+    /// Whether it is a machine of a far node.
+    is_far: bool,
     /// Whether its node was stopped for maintenance and is due back.
     is_away: bool,
     /// Whether its node has stopped renewing the lease.
@@ -68,6 +70,7 @@ impl<'a> Candidate<'a> {
             used: state.allocated_on(host.id),
             overhead_mib: u64::from(host.cpus().overhead_mib) * state.instance_count_on(host.id),
             failover_load: Capacity::default(),
+            is_far: state.far_of(host).is_some(),
             is_away: state.absence_left_ms(host.id).is_some(),
             misses_renewals: state.misses_renewals(host.id),
             has_free_devices: state.has_free_devices(host),
@@ -222,6 +225,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
         .collect();
     // A plan only adds to hosts, so a size that is unplaceable once stays so for the rest of the plan.
     let mut unplaceable: BTreeMap<PlacementClass, Arc<str>> = BTreeMap::new();
+    let far_projects = far_projects(state);
     let mut related_vms = 0;
     let mut committed = score::CommittedVcpus::default();
     for vm in state.unplaced() {
@@ -231,7 +235,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
         let request =
             PlacementRequest::of(state, vm, &placement.placed).with_reserve(state, vm, &hosts);
         let class = request.class();
-        let is_unconstrained = request.is_unconstrained();
+        let is_unconstrained = request.is_unconstrained() && !far_projects.contains(&vm.project);
         if is_unconstrained && let Some(reason) = unplaceable.get(&class) {
             placement.unplaceable.insert(vm.id, reason.clone());
             continue;
@@ -262,6 +266,16 @@ pub fn place(state: &State, limit: usize) -> Placement {
         }
     }
     placement
+}
+
+/// The projects whose VMs may go to far hosts. More than its [`PlacementClass`] decides whether one of them does.
+fn far_projects(state: &State) -> BTreeSet<&Name> {
+    state
+        .nodes
+        .values()
+        .filter_map(|node| node.far.as_ref())
+        .flat_map(|far| &far.projects)
+        .collect()
 }
 
 /// Pops the best host that passes every filter off the ranking.

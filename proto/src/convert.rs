@@ -10,6 +10,7 @@ pub mod credential;
 pub mod data_key;
 pub mod deleted_vm;
 pub mod event;
+pub mod far;
 pub mod host;
 pub mod image;
 pub mod issuer;

@@ -755,6 +755,8 @@ var actions = {
     allocated: "Allocated",
     empty: "No VMs here.",
     fencing: "Fencing",
+    far: "none: far",
+    farFencing: "None: the host is far, so its guests run on if the line is cut",
     fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" },
     ended: "Guests ended",
     guarded: (others) => `those that may fail over, by the guard${others ? `; ${others === 1 ? "1 other" : `${n2(others)} others`} may still run` : ""}`,

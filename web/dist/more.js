@@ -1740,6 +1740,7 @@ var own = {
     tolerance: (count2) => count2 === 1 ? "1 more node may fail without stopping changes." : count2 ? `${n(count2)} more nodes may fail without stopping changes.` : "If one more voter fails, nothing can be changed.",
     leaderless: "There is no leader, so it is not known which nodes keep up.",
     undrivenHost: (node, host, reason2) => `${node} does not drive its host ${host}: ${reason2}`,
+    far: (name2, projects2) => `${name2} is far: it never votes, and gets ${projects2.length > 0 ? `only the VMs of ${projects2.join(", ")}` : "no VMs"}.`,
     lead: "Make leader",
     leadTitle: (name2) => `Make ${name2} the leader?`,
     leadEffect: "Changes wait for a moment. VMs do not notice.",
@@ -8814,7 +8815,7 @@ var HOST_COLUMNS = [
   { id: "disk", name: text2.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name: name2 }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name2}`)}`, children: vms3 }) },
   { id: "node", name: t74.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t74.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t74.fencings[fencing ?? ""] ?? fencing },
+  { id: "fencing", name: t74.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => far ? t74.far : t74.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels }) => a(Labels, { labels }) }
 ];
 var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
@@ -9860,7 +9861,7 @@ function HostPage({ names: [name2 = ""] }) {
                 [text2.projects.bridges, host.bridges?.join(", ")],
                 [t90.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t90.fencing, t90.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t90.fencing, host.far ? t90.farFencing : t90.fencings[host.fencing ?? ""] ?? host.fencing],
                 [t90.ended, host.ended && (host.ended === "guard" ? t90.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t90.endedBy[host.ended])],
                 [text2.power.reason, host.powerReason],
                 [t90.can, host.capabilities?.join(", ")]
@@ -10682,6 +10683,9 @@ function Nodes() {
   return a($, { children: [
     a("p", { class: "hint", children: clusterInfo?.fromLeader ? t105.tolerance(clusterInfo.losable ?? 0) : t105.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
+    (clusterInfo?.nodes ?? []).map(
+      ({ name: name2 = "", far }) => far && a("p", { class: "hint", children: t105.far(name2, far.projects ?? []) }, name2)
+    ),
     a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS21, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [

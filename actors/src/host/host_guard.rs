@@ -70,9 +70,15 @@ pub(crate) async fn forward_renewal(
         return local.set_guard_deadline(Some(guard::deadline(requested_at, ttl)));
     }
     let renewal = Renewal { lease: lease.as_u64(), requested_at, ttl };
-    let fencing = match send_renewal(local, renewal, host.fencing()).await {
-        Ok(FencingLevel::Guard) => Fencing::Guard,
-        Ok(FencingLevel::Watchdog) => Fencing::Watchdog,
+    let is_far = state.is_far(host.node);
+    let sent = match is_far {
+        true => lift_deadline(local, renewal).await.map(|()| None),
+        false => send_renewal(local, renewal, host.fencing()).await.map(Some),
+    };
+    let fencing = match sent {
+        Ok(None) => Fencing::None,
+        Ok(Some(FencingLevel::Guard)) => Fencing::Guard,
+        Ok(Some(FencingLevel::Watchdog)) => Fencing::Watchdog,
         Err(error) => {
             // Log only once; every renewal retries.
             if host.fencing() != Fencing::None {
@@ -85,7 +91,7 @@ pub(crate) async fn forward_renewal(
         .set_guard_deadline((fencing != Fencing::None).then(|| guard::deadline(requested_at, ttl)));
     // An absence is a lease extension for a node's planned stop. Reporting the fencing level ends it. With a guard, it
     // must not end before the guard has confirmed the shorter deadline.
-    let ends_absence = local.guard.is_none() && state.has_inherited_absence(host);
+    let ends_absence = (local.guard.is_none() || is_far) && state.has_inherited_absence(host);
     if fencing != host.fencing() || ends_absence {
         let command = HostCommand::Fencing { host: host.id, fence: lease, fencing };
         if let Err(error) = store.propose_as_node(Command::Host(command)).await {
@@ -116,6 +122,16 @@ async fn send_renewal(
         }
     }
     Ok(level)
+}
+
+/// Lets the guests of a far host run on without renewals. The guard still refuses older leases, and still ends the
+/// guests of a host that was confirmed dead.
+async fn lift_deadline(local: &LocalHost, renewal: Renewal) -> Result<(), String> {
+    const FOR_EVER: Duration = Duration::from_hours(20 * 365 * 24);
+
+    let Some(guard) = &local.guard else { return Ok(()) };
+    let renewed = guard.renew(Renewal { ttl: FOR_EVER, ..renewal }).await;
+    renewed.map(drop).map_err(|error| error.to_string())
 }
 
 /// Limits a driver call to 2 s, because the next lease renewal for all of this node's hosts waits for it.

@@ -72,7 +72,7 @@ fn hardware(state: &State, vm: &Vm, instance: &Instance, host: &Host) -> Hardwar
     if !spec.needs_new_hardware() || host.machine().is_none() {
         return Hardware::default();
     }
-    let platform = state.platform(spec, host);
+    let platform = state.platform(&vm.project, spec, host);
     let features = host.cpus().features.iter().filter(|_| spec.cpu == CPU_BASELINE);
     Hardware {
         hidden_features: features.filter(|it| !platform.shows(it)).cloned().collect(),

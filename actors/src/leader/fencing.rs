@@ -57,7 +57,9 @@ impl FencingRunner {
                 self.last_run.remove(&host.id);
                 continue;
             }
-            let timeout_ms = view.state.setting(Key::FencingAfterMs) - UNREACHABLE_AFTER_MS;
+            let is_far = view.state.is_far(host.node);
+            let setting = if is_far { Key::FarFencingAfterMs } else { Key::FencingAfterMs };
+            let timeout_ms = view.state.setting(setting) - UNREACHABLE_AFTER_MS;
             let timeout = Duration::from_millis(timeout_ms);
             let since = *self.unreachable_since.entry(host.id).or_insert_with(Instant::now);
             if since.elapsed() < timeout {

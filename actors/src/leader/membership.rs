@@ -26,7 +26,7 @@ pub enum MembershipChange {
     Voters(BTreeSet<NodeId>),
     /// Remove a learner that is no longer a cluster member.
     Remove(NodeId),
-    /// Transfer leadership to this node, because the leader is no longer a cluster member.
+    /// Transfer leadership to this node, because the leader is far, or no longer a cluster member.
     StepDown(NodeId),
 }
 
@@ -37,11 +37,13 @@ pub struct RaftGroup {
     pub me: NodeId,
     /// The cluster's members according to the state.
     pub members: BTreeSet<NodeId>,
+    /// The members that must not vote.
+    pub far: BTreeSet<NodeId>,
     /// The voters.
     pub voters: BTreeSet<NodeId>,
     /// The nodes that replicate the log but do not vote.
     pub learners: BTreeSet<NodeId>,
-    /// Followers that have been caught up and reachable for at least 2 s, and are not about to sleep.
+    /// Followers that have been caught up and reachable for at least 2 s, and are neither far nor about to sleep.
     pub steady: BTreeSet<NodeId>,
     /// Followers that responded within the last second.
     pub reachable: BTreeSet<NodeId>,
@@ -80,17 +82,16 @@ fn due_change(group: &RaftGroup) -> Option<MembershipChange> {
         let stay = group.voters.iter().filter(|node| Some(*node) != gone);
         Some(MembershipChange::Voters(stay.chain(new).copied().collect()))
     };
-    if let Some(node) = group.voters.iter().find(is_removed) {
-        if *node == group.me {
-            return group
-                .steady
-                .intersection(&group.voters)
-                .next()
-                .map(|to| MembershipChange::StepDown(*to));
-        }
-        return swap(Some(node), None);
-    }
     let spare = group.learners.intersection(&group.steady).next();
+    if let Some(node) = group.voters.iter().find(|it| is_removed(it) || group.far.contains(it)) {
+        if *node != group.me {
+            return swap(Some(node), None);
+        }
+        return match group.steady.intersection(&group.voters).next() {
+            Some(successor) => Some(MembershipChange::StepDown(*successor)),
+            None => swap(None, Some(spare?)),
+        };
+    }
     if group.voters.len() > group.voters_max {
         // Demote lost voters first, and never the leader.
         let others = || group.voters.iter().filter(|node| **node != group.me);
@@ -169,11 +170,12 @@ impl MembershipManager {
         };
         let lost = longer_than(&self.unreachable_since, grace);
         let mut steady = longer_than(&self.steady_since, STEADY_AFTER);
-        steady.retain(|node| state.stays_awake(*node));
+        steady.retain(|node| state.is_dependable(*node));
         let is_reachable = |node: &&NodeId| !self.unreachable_since.contains_key(*node);
         RaftGroup {
             me: status.node,
             members: state.nodes.keys().copied().collect(),
+            far: state.nodes.keys().copied().filter(|node| state.is_far(*node)).collect(),
             voters: status.voters.clone(),
             learners: status.learners.clone(),
             steady,
@@ -228,11 +230,41 @@ mod tests {
                 me: 1,
                 reachable: reachable.copied().collect(),
                 members: set(members),
+                far: BTreeSet::new(),
                 voters: set(voting),
                 learners: set(learners),
                 steady: set(steady),
                 lost: set(lost),
                 voters_max: 3,
+            };
+            assert_eq!(next_change(&group), *expected, "{group:?}");
+        }
+    }
+
+    /// Voters, the far node, and the expected change. The other members of 1 to 3 are steady.
+    #[test]
+    fn far_node_gives_up_its_vote() {
+        let voters = |nodes: &[NodeId]| Some(MembershipChange::Voters(set(nodes)));
+        let table: &[(&[u64], u64, Option<MembershipChange>)] = &[
+            (&[1, 2], 3, None),
+            (&[1, 2, 3], 3, voters(&[1, 2])),
+            (&[1, 2, 3], 1, Some(MembershipChange::StepDown(2))),
+            // The only voter needs a successor first.
+            (&[1], 1, voters(&[1, 2])),
+        ];
+
+        for (voting, far, expected) in table {
+            let members = set(&[1, 2, 3]);
+            let group = RaftGroup {
+                me: 1,
+                far: set(&[*far]),
+                voters: set(voting),
+                learners: &members - &set(voting),
+                steady: &members - &set(&[1, *far]),
+                reachable: members.clone(),
+                members,
+                voters_max: 3,
+                ..RaftGroup::default()
             };
             assert_eq!(next_change(&group), *expected, "{group:?}");
         }

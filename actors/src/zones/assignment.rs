@@ -1,4 +1,4 @@
-//! Assigns zones to nodes. Any node can drive a zone. For each region, nodes claim in a fixed order with increasing
+//! Assigns zones to nodes. Any node that is not far can drive a zone. For each region, nodes claim in a fixed order with increasing
 //! delays. So one node usually gets all zones of a region, and sees all requests to it.
 
 use std::time::Duration;
@@ -29,14 +29,14 @@ pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
     const STEPS_MAX: usize = 10;
     let provider = host.zone().and_then(|zone| state.providers.get(&zone.provider));
     let Some((zone, provider)) = host.zone().zip(provider) else { return ZoneRole::None };
-    if provider.is_on_hold(state) || provider.refusal.is_some() {
+    if provider.is_on_hold(state) || provider.refusal.is_some() || state.is_far(node) {
         return ZoneRole::None;
     }
     if host.is_reachable() {
         return if host.node == node { ZoneRole::Drives } else { ZoneRole::None };
     }
     let region: [&[u8]; 2] = [provider.id.as_untyped_uuid().as_bytes(), zone.region.as_bytes()];
-    let before = position(region, state.awake_nodes(), node);
+    let before = position(region, state.awake_nodes().filter(|it| !state.is_far(*it)), node);
     ZoneRole::Standby(DELAY_STEP * u32::try_from(before.min(STEPS_MAX)).unwrap_or(u32::MAX))
 }
 

@@ -215,6 +215,7 @@ async fn create_cluster(store: &Store, common: &SharedContext) -> anyhow::Result
             store: id(u128::from(100 + machine)),
             key_sha256: Digest::sha256(&machine.to_le_bytes()),
             protocol_max: PROTOCOL_VERSION,
+            far: None,
         };
         let command = Command::Node(NodeCommand::Join(Box::new(join)));
         let node: NodeId = store.propose(Principal::Joiner, None, command).await?.object.parse()?;

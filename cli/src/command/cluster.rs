@@ -1,6 +1,7 @@
 //! The cluster.
 
 mod authority;
+pub(crate) mod far;
 mod follow;
 mod maintain;
 pub(crate) mod shutdown;
@@ -42,6 +43,24 @@ pub enum Verb {
         /// The name or id of the node.
         node: String,
     },
+    /// Make a node far, or change the work that a far node takes.
+    ///
+    /// A far node is behind a line that may be slow or cut, such as a branch office or a dedicated server. It never
+    /// votes, and its guests run on without the line. An option that you leave out keeps its value.
+    #[command(
+        after_help = "Example:\n  novacron cluster mark-far branch --for shop,blog --replicas"
+    )]
+    MarkFar {
+        /// The name or id of the node.
+        node: String,
+        #[command(flatten)]
+        options: far::FarOptions,
+    },
+    /// Make a far node an ordinary one, which may vote and get any VM.
+    MarkNear {
+        /// The name or id of the node.
+        node: String,
+    },
     /// Back up the cluster's state while it runs.
     ///
     /// The backup has everything except image files and the disks of VMs. `novacron init --restore FILE` restores it.
@@ -77,7 +96,7 @@ pub enum Verb {
     /// Stop all guests on the cluster's own machines, and power the machines off.
     ///
     /// A machine powers off if its cluster.toml has `maintenance.power_off`. The guests start again when the machines
-    /// have rebooted, or after `cluster start`.
+    /// have rebooted, or after `cluster start`. Far nodes and rented machines run on.
     ///
     /// If root runs it on a node, that machine powers off even without a quorum or a running node. The exit code is 3 if
     /// some guests may still run.
@@ -122,6 +141,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.hint("Its disk has the key of the cluster's CA. Unless you wipe it, run `novacron cluster rotate-ca`, with --compromised if it was stolen.");
             Ok(())
         }
+        Verb::MarkFar { node, options } => far::mark_far(session, node, options).await,
+        Verb::MarkNear { node } => far::mark_near(session, node).await,
         Verb::Maintain(options) => maintain::run(session, *options).await,
         Verb::RotateCa(options) => authority::rotate(session, options).await,
         Verb::Ca { pem } => authority::show(session, pem).await,
@@ -268,6 +289,9 @@ fn print_health(cluster: &v1::Cluster) {
     };
     println!("hosts      {} of {} ready{asleep}", cluster.hosts_ready, cluster.hosts);
     undriven_hosts(cluster).iter().for_each(|host| println!("           {host}"));
+    for (node, work) in cluster.nodes.iter().filter_map(|node| Some((node, node.far.as_ref()?))) {
+        println!("far        {}, {}", node.name, far::describe_far(work));
+    }
     if cluster.zones > 0 {
         println!("zones      {} of {} ready", cluster.zones_ready, cluster.zones);
     }

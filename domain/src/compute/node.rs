@@ -3,12 +3,15 @@
 mod clock;
 mod command;
 mod decide;
+mod far;
 mod problem;
 
 pub use command::{HealthReport, Join, NodeCommand};
+pub use far::Far;
+pub(crate) use far::{distance_changed, ensure_not_tied, project_deleted};
 pub use problem::{NodeProblem, NodeProblemKind};
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -55,6 +58,12 @@ pub struct Node {
     /// Whether its configuration names a maintenance program. Since protocol 7.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_maintenance_program: bool,
+    /// Set if it is far. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub far: Option<Far>,
+    /// If it is far: the backup stores that it could open at its last attempt. Since protocol 8.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub reached_stores: BTreeSet<Name>,
     /// Wall time when it joined, Unix milliseconds.
     pub joined_wall_ms: u64,
     /// The entry that changed it last.
@@ -128,7 +137,7 @@ impl State {
         !self.nodes.contains_key(&node) && node <= self.index
     }
 
-    /// A node whose disk is too full for the state to grow, if any.
+    /// A node whose disk is too full for the state to grow, if any. A far node's disk only keeps VMs off its hosts.
     #[must_use]
     pub fn node_with_full_disk(&self) -> Option<&Node> {
         let limit = self.setting(Key::DiskFullPercent);
@@ -138,7 +147,7 @@ impl State {
             !self.has(Feature::FullDiskExpiry) || self.condition_of(node.id).is_some()
         };
         let is_full = |node: &&std::sync::Arc<Node>| {
-            u64::from(node.disk_used_percent) >= limit && is_reporting(node)
+            u64::from(node.disk_used_percent) >= limit && is_reporting(node) && node.far.is_none()
         };
         self.nodes.values().find(is_full).map(|node| &**node)
     }

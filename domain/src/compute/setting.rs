@@ -92,6 +92,7 @@ settings! {
     ConsolidatePercent = "consolidate-percent", 0 ..= 100, 0, "How many VMs may migrate in 24 hours so that hosts can sleep or take a large VM, in percent of all VMs; those of one host always may. With 0, such advice waits for an admin.";
     LiveFromClusters = "live-from-clusters", 0 ..= 1, 0, "Whether VMs may arrive live from other clusters: 1 for yes. Every operator of a project can then send QEMU a guest's memory and device state, which QEMU does not treat as hostile input.";
     WindowsStopGraceMs = "windows-stop-grace-ms", 0 ..= 14_400_000, 1_800_000, "How long a Windows guest may take to shut down before it is powered off. It installs updates in that time. A host that shuts down waits only for stop-grace-ms.";
+    FarFencingAfterMs = "far-fencing-after-ms", 10_000 ..= 86_400_000, 120_000, "How long a far host may be unreachable before its fencing agent powers it off, if it has an agent and VMs that would fail over.";
 }
 
 /// A setting that is not at its default.
@@ -172,6 +173,7 @@ impl ResourceCommand for SettingCommand {
             .needs_if(*key == Key::FailoverByDefault, Feature::FailoverByDefault)
             .needs_if(*key == Key::LiveFromClusters, Feature::Remote)
             .needs_if(*key == Key::WindowsStopGraceMs, Feature::AnyGuest)
+            .needs_if(*key == Key::FarFencingAfterMs, Feature::FarNodes)
             .needs_if(*key == Key::HostWakeMs, Feature::SleepingHosts)
             .needs_if(*key == Key::NetworkEncryption, Feature::Networks)
             .needs_if(matches!(key, Key::Rebalance | Key::ConsolidatePercent), Feature::Advice)

@@ -1,7 +1,8 @@
 //! Shutting the whole cluster down, and starting it again.
 //!
-//! The VMs on its own machines are stopped and later started as a user would do it, and a stopped VM never fails over.
-//! They start in the order of a failover, and stop in the reverse order. Ticks take all steps.
+//! The VMs on the site's machines are stopped and later started as a user would do it, and a stopped VM never fails over.
+//! They start in the order of a failover, and stop in the reverse order. Ticks take all steps. Far hosts and rented
+//! machines run on.
 
 mod boots;
 mod guests;
@@ -254,7 +255,7 @@ fn next_wave<'a>(vms: &[&'a Vm], is_start: bool) -> Vec<&'a Vm> {
 fn stop_guests(draft: &mut Draft, mut row: Shutdown) {
     let state = draft.state().clone();
     let elapsed_ms = state.now_ms - row.since_ms;
-    let is_on_machine = |vm: &&Vm| state.host_of(vm).is_some_and(|host| host.machine().is_some());
+    let is_on_machine = |vm: &&Vm| state.host_of(vm).is_some_and(|host| state.is_at_site(host));
     let vms = state.vms.values().map(|vm| &**vm).filter(is_on_machine);
     let left: Vec<&Vm> = vms
         .filter(|vm| !state.is_temporary(vm) && (should_run(vm) || has_guest(&state, vm)))

@@ -83,6 +83,8 @@ impl ClusterInit {
             refused_hosts: Default::default(),
             problems: Vec::new(),
             has_maintenance_program: false,
+            far: None,
+            reached_stores: Default::default(),
             joined_wall_ms: wall_ms,
             revision: Revision::ZERO,
         }

@@ -88,6 +88,23 @@ pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String
         .or_else(|| replica::host_refusal(state, vm, host))
 }
 
+/// Names something at the site that a VM needs beside it, and would lack on this far host.
+pub(crate) fn site_tie(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+    let witness = || state.has_witness(vm).then(|| "the site that its witness watches".to_owned());
+    network::site_tie(state, vm, host).or_else(witness)
+}
+
+/// The stores that a VM's host must open.
+pub(crate) fn stores_of<'a>(state: &'a State, vm: &'a Vm) -> impl Iterator<Item = &'a Name> {
+    let restore = vm.restore.iter().map(|restore| &restore.store);
+    restore.chain(state.backup_policy_of(vm).and_then(|policy| policy.rules.store.as_ref()))
+}
+
+/// Whether a passive VM is all that is left of its guest.
+pub(crate) fn is_last_copy(state: &State, vm: &Vm) -> bool {
+    crate::cloud_migration::is_last_copy(state, vm)
+}
+
 /// Whether a node is working on an operation, or will. Such an operation has no deadline: the node ends a job that
 /// stalls.
 pub(crate) fn is_attended(state: &State, operation: &Operation) -> bool {

@@ -312,6 +312,13 @@ pub(crate) fn ensure_joinable(state: &State) -> Result<(), Rejected> {
     if !state.rests(Automation::Joins) {
         return Ok(());
     }
-    let message = "the nodes are changing their CA; join when `novacron cluster ca` shows the step wait, or no rotation";
+    let message = match state.rotation().is_some_and(|row| row.awaits_data_key(state)) {
+        true => {
+            "the rotation after a theft waits for a new data key; finish it with `novacron cluster rotate-ca --compromised`, and then join"
+        }
+        false => {
+            "the nodes are changing their CA; join when `novacron cluster ca` shows the step wait, or no rotation"
+        }
+    };
     Err(Rejected::new(Reason::ClusterBusy, message))
 }

@@ -14,6 +14,7 @@ mod connection;
 mod decide;
 mod draw;
 mod external;
+mod far;
 mod firewall;
 mod gate;
 mod handover;
@@ -36,6 +37,7 @@ pub use connection::{Connection, network_refusal};
 pub(crate) use decide::add_private_copy;
 pub use external::{Address, AddressCommand};
 pub(crate) use external::{vm_deleted, vm_undeleted};
+pub(crate) use far::site_tie;
 pub use firewall::{Firewall, FirewallCommand, FirewallSpec};
 pub use gate::{
     Dialled, KeyLabel, NIC_SCRIPT_BYTES_MAX, Reach, TUNNEL_MTU, TUNNEL_PORT, Tunnel, TunnelReport,
@@ -50,7 +52,7 @@ pub use health::LinkHealth;
 pub use host_network::{
     Allow, ExternalAddress, FirewallId, GATEWAY_IPV6, GATEWAY_MAC, GroupId, HostNetwork,
     HostNumber, LocalNic, Move, NameRecord, Namespace, NetworkNumber, Peer, PublicKey,
-    PublishedPort, SHARED, Via,
+    PublishedPort, SHARED, SiteRoute, Via,
 };
 pub(crate) use index::NetworkIndex;
 pub use link::{HostLink, LinkCommand, LinkReport};

@@ -8,14 +8,16 @@
 //! The target's disk cannot boot before the switch, and the switch needs the source to be off. A test goes from `Copy`
 //! to `Boot`, and leaves the source alone. See docs/adr/0058-a-rented-machine-receives-its-own-disk.md.
 
+mod activate;
 mod begin;
 mod command;
 mod finish;
 mod steps;
 
+pub(crate) use activate::{activate, is_last_copy};
 pub use begin::Estimate;
 pub use command::{CloudCommand, CloudReport};
-pub(crate) use finish::{activate, hold_all};
+pub(crate) use finish::hold_all;
 pub(crate) use steps::{reconcile, tick};
 
 use std::sync::Arc;
@@ -34,6 +36,9 @@ use crate::{
     table::{Resource, identify},
     vm::Vm,
 };
+
+/// The time in [`Step::Keep`] of a VM that only a user deletes, because an older disk of its guest was activated.
+pub const KEPT_FOR_EVER: u64 = u64::MAX;
 
 /// A migration to or from a cloud, until the VM that it has left behind is deleted. Since protocol 6.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -269,6 +274,11 @@ impl Resource for CloudMigration {
 }
 
 impl CloudMigration {
+    /// The VMs that have or had its guest, the latest first.
+    fn lineage(&self) -> impl Iterator<Item = VmId> + use<> {
+        [self.heir, Some(self.target), Some(self.source)].into_iter().flatten()
+    }
+
     /// Whether the disk agent of this side has work, now or later.
     #[must_use]
     pub fn needs_agent(&self, role: Role) -> bool {

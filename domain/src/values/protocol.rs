@@ -278,6 +278,8 @@ features! {
         AuditDetails,
         /// A stop during a start ends only when the host has confirmed that the guest does not run.
         ConfirmedStops,
+        /// A node can be far: it never votes, and its hosts get only some VMs.
+        FarNodes,
         /// A rented machine can have a NIC on a network: a tunnel to a gate.
         Gates,
         /// Deleted VMs and volumes outlive their project, and yield only to a real lack of space. Groups keep theirs too.

@@ -44,6 +44,8 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("cluster.found", "it precedes the walk"),
     ("node.join", "a site is one node, which stands for its quorum"),
     ("node.remove", "a site is one node, which stands for its quorum"),
+    ("node.set-far", "a site is one node, which stands for its quorum"),
+    ("node.reached-stores", "only a far node sends it"),
     ("rotation.key-shown", "a theft would revoke the credential of the walk"),
 ];
 

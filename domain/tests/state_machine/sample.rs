@@ -46,7 +46,7 @@ use novacron_domain::{
     lock::LockCommand,
     member::{MemberCommand, MemberIdentity},
     migration_policy::MigrationPolicyCommand,
-    node::{Join, NodeCommand},
+    node::{Far, Join, NodeCommand},
     operation::{Class, CopyOverrides, MigrationOptions, OnNoResponse, OperationCommand},
     patch::Patch,
     principal::{Principal, Role},
@@ -113,7 +113,17 @@ pub fn commands() -> Vec<Command> {
     all.extend(kept_data());
     all.extend(orphans::commands());
     all.extend(networks::of_gates());
+    all.extend(far_nodes().map(Command::Node));
     all
+}
+
+fn far_nodes() -> [NodeCommand; 2] {
+    let far =
+        Far { projects: [name("default")].into(), holds_replicas: true, publishes_ports: true };
+    [
+        NodeCommand::SetFar { node: 3, far: Some(far) },
+        NodeCommand::ReachedStores([name("vault")].into()),
+    ]
 }
 
 /// The commands that change an object in place, or keep its data.

@@ -146,6 +146,7 @@ pub fn join(n: u128, secret_sha256: Digest, protocol_max: u32) -> Join {
         store: id(n),
         key_sha256: secret_sha256,
         protocol_max,
+        far: None,
     }
 }
 

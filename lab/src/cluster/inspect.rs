@@ -11,6 +11,11 @@ use crate::{
 };
 
 impl Cluster {
+    /// The number of nodes that are not far.
+    pub(crate) fn near_nodes(&self) -> usize {
+        self.access.endpoints.len() - self.options.far_nodes
+    }
+
     /// Returns a node's data directory.
     #[must_use]
     pub fn data_directory(&self, node: usize) -> PathBuf {

@@ -9,6 +9,8 @@ use guard::InjectedBug;
 pub struct ClusterOptions {
     /// The number of nodes.
     pub nodes: usize,
+    /// How many of them, the last ones, join as far nodes for the default project.
+    pub far_nodes: usize,
     /// The kind of hosts.
     pub hosts: Hosts,
     /// The directory with the programs.
@@ -55,6 +57,7 @@ impl ClusterOptions {
     pub fn new(nodes: usize, hosts: Hosts, programs: PathBuf) -> ClusterOptions {
         ClusterOptions {
             nodes,
+            far_nodes: 0,
             hosts,
             programs,
             storage: Storage::default(),

@@ -6,6 +6,7 @@ pub(crate) mod debian;
 pub(crate) mod driver;
 pub(crate) mod encryption;
 pub(crate) mod failover;
+mod far;
 pub(crate) mod firmware_on_san;
 pub(crate) mod guest_access;
 pub(crate) mod hardware;

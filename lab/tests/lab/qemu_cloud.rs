@@ -153,11 +153,20 @@ impl QemuCloud {
         .into()
     }
 
+    /// Whether a machine's process has ended for a reboot. That gets a new process, since an emulated reset can hang.
+    fn has_rebooted(&self, id: &str) -> bool {
+        let console = self.console(id);
+        let last = console.lines().next_back().unwrap_or_default();
+        last.contains("reboot: machine restart") || last.contains("sysrq: Resetting")
+    }
+
     /// Makes the processes match the machines' states, and reports the machines that have powered off.
     fn reconcile(&self) {
         let mut running = self.running.lock().unwrap();
         for (id, _) in running.extract_if(.., |_, qemu| qemu.0.try_wait().unwrap().is_some()) {
-            self.api.set_state(&id, State::Stopped);
+            if !self.has_rebooted(&id) {
+                self.api.set_state(&id, State::Stopped);
+            }
         }
         let machines = self.api.billed_machines();
         let is_on =
@@ -196,7 +205,7 @@ impl QemuCloud {
         let network =
             format!("net=198.19.0.0/24,host=198.19.0.254,dns=198.19.0.253,dhcpstart={address}");
         let arguments = format!(
-            "-accel tcg -machine q35 -cpu Westmere -m 512 -display none \
+            "-accel tcg -machine q35 -cpu Westmere -m 512 -display none -no-reboot \
              -chardev file,id=log,append=on,path={directory}/console -serial chardev:log \
              -drive file={directory}/disk,if=virtio,discard=unmap -drive file={directory}/seed,if=virtio,format=raw,readonly=on \
              -nic user,model=virtio-net-pci,ipv6=off,{network},mac=52:54:01:00:{high:02x}:{low:02x},hostfwd=tcp:127.0.0.1:{port}-:22,hostfwd=udp:127.0.0.1:{port}-:4792"

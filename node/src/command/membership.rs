@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
-use clap::Args;
+use clap::{ArgGroup, Args};
 use domain::name::Name;
 use novacron::{
     config::Config,
@@ -12,6 +12,7 @@ use novacron::{
     managed_tls::{self, ManagedTls},
     node_setup::{self, InitResult, NodeSetup},
 };
+use proto::v1;
 
 use super::{
     ConfigFile, access_file,
@@ -48,6 +49,7 @@ pub(super) struct Init {
 }
 
 #[derive(Args)]
+#[command(group(ArgGroup::new("work").args(["for", "replicas", "ports"]).multiple(true).requires("far")))]
 pub(super) struct Join {
     /// The join token.
     token: String,
@@ -57,9 +59,17 @@ pub(super) struct Join {
     /// the configuration is /etc/novacron/cluster.toml. A file whose credential the cluster accepts is kept.
     #[arg(long, value_name = "FILE")]
     access_out: Option<PathBuf>,
+    /// Join as a far node: one behind a line that may be slow or cut, such as a branch office or a dedicated server. It
+    /// never votes, and its guests run on without the line.
+    #[arg(long, help_heading = FAR_HEADING)]
+    far: bool,
     #[command(flatten)]
     machine: MachineOptions,
+    #[command(flatten, next_help_heading = FAR_HEADING)]
+    work: cli::FarOptions,
 }
+
+const FAR_HEADING: &str = "Far nodes";
 
 fn setup(config: &Config) -> NodeSetup<'_> {
     NodeSetup {
@@ -254,15 +264,23 @@ pub(super) fn write_secret(path: &Path, text: &str) -> Result<()> {
 }
 
 pub(super) async fn join(options: Join) -> Result<()> {
-    let Join { token, config, access_out, machine } = options;
+    let Join { token, config, access_out, far, machine, work } = options;
+    let far = far.then(|| work.applied_to(v1::Far::default()));
     let machine_setup =
         MachineSetup::prepare(&config, &machine, None, AddressSource::RouteToCluster(&token))
             .await?;
-    let cluster = join_cluster(&machine_setup.config, &token)
+    let cluster = join_cluster(&machine_setup.config, &token, far.as_ref())
         .await
         .inspect_err(|_| machine_setup.roll_back())?;
     let data = machine_setup.config.node.data_directory.clone();
     println!("This machine belongs to cluster {cluster} now.");
+    if let Some(far) = &far {
+        let name = machine_setup.config.node_name();
+        println!(
+            "It is far, {}; `novacron cluster mark-far {name}` changes that.",
+            cli::describe_far(far)
+        );
+    }
     machine_setup.set_cluster_name(&cluster)?;
     let access_out =
         access_out.or_else(|| machine_setup.is_system().then(|| cli::Access::SYSTEM.into()));
@@ -290,10 +308,10 @@ pub(super) async fn join(options: Join) -> Result<()> {
 }
 
 /// Joins the token's cluster. Ctrl-C cancels the wait.
-async fn join_cluster(config: &Config, token: &str) -> Result<Name> {
+async fn join_cluster(config: &Config, token: &str, far: Option<&v1::Far>) -> Result<Name> {
     let setup = setup(config);
     tokio::select! {
-        joined = node_setup::join(&setup, token) => joined,
+        joined = node_setup::join(&setup, token, far) => joined,
         signal = stop_signal() => {
             signal?;
             let text = "interrupted before the cluster responded; run the command again";

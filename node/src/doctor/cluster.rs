@@ -80,10 +80,11 @@ fn check_quorum(cluster: &v1::Cluster) -> Finding {
     let (leader, tolerance) = (&cluster.leader, cluster.losable);
     let found =
         format!("{leader} is the leader; voters that can fail without loss of quorum: {tolerance}");
-    if cluster.losable == 0 && cluster.nodes.len() > 1 {
+    let near_count = cluster.nodes.iter().filter(|node| node.far.is_none()).count();
+    if cluster.losable == 0 && near_count > 1 {
         return Finding::warning(CHECK, found, "restart the nodes that are down, or join new ones");
     }
-    if cluster.nodes.len() == 1 {
+    if near_count == 1 {
         return Finding::warning(
             CHECK,
             found,

@@ -3,7 +3,7 @@
 use std::{net::IpAddr, path::Path, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use domain::{cluster::PROTOCOL_VERSION, id::StoreId, name::Name};
+use domain::{Feature, cluster::PROTOCOL_VERSION, id::StoreId, name::Name};
 use proto::v1;
 use raft_store::identity::{self, CertAuthority};
 use tokio::net::TcpStream;
@@ -20,12 +20,12 @@ use crate::{
 pub(super) const JOIN_DIRECTORY: &str = "joining";
 
 /// Joins the token's cluster, so that the node can be run, and returns the cluster's name. Repeating a join that was
-/// interrupted after it had succeeded changes nothing.
+/// interrupted after it had succeeded changes nothing. `far` is set for a far node.
 ///
 /// # Errors
 /// If the token is malformed, unknown, used, expired or for another name; if no node is reachable or another cluster
 /// responds; or if the clocks differ.
-pub async fn join(setup: &NodeSetup<'_>, token: &str) -> Result<Name> {
+pub async fn join(setup: &NodeSetup<'_>, token: &str, far: Option<&v1::Far>) -> Result<Name> {
     let token = JoinSecret::parse(token).map_err(anyhow::Error::msg)?;
     if files::is_set_up(setup.directory) {
         let IdentityFiles { node, authority, .. } = IdentityFiles::load(setup.directory)?;
@@ -43,7 +43,7 @@ pub async fn join(setup: &NodeSetup<'_>, token: &str) -> Result<Name> {
     let store_id = load_or_create_store_id(setup.directory)?;
     let mut failures = Vec::new();
     for address in &token.addresses {
-        match request_join(setup, &token, address, &request, store_id).await {
+        match request_join(setup, &token, address, &request, store_id, far).await {
             Ok(joined) => return write_identity(setup, &joined, store_id, &key_pem),
             // A refusal is final: all nodes have the same state.
             Err(JoinFailure::Refused(reason)) => bail!("{address} refuses: {reason}"),
@@ -92,6 +92,7 @@ async fn request_join(
     address: &str,
     request: &str,
     store_id: StoreId,
+    far: Option<&v1::Far>,
 ) -> Result<v1::JoinResponse, JoinFailure> {
     let unreachable = |error: &dyn std::fmt::Display| JoinFailure::Unreachable(error.to_string());
     let (ca_pem, cluster) = match pinning::fetch_authority(address, token.ca_pin).await {
@@ -112,6 +113,9 @@ async fn request_join(
         traceparent: None,
     })
     .map_err(|error| unreachable(&error))?;
+    if far.is_some() {
+        ensure_knows_far(&client).await?;
+    }
     let hosts: Result<_> = setup
         .hosts
         .iter()
@@ -130,6 +134,7 @@ async fn request_join(
         protocol_max: PROTOCOL_VERSION,
         wall_ms: crate::clock::wall_ms(),
         hosts: hosts.map_err(|error| unreachable(&error))?,
+        far: far.cloned(),
     };
     let joined = client.call(message, async |channel, request| {
         v1::clusters_client::ClustersClient::new(channel).join(request).await
@@ -143,6 +148,21 @@ async fn request_join(
             unreachable(&error)
         }
     })
+}
+
+/// Refuses a node of an older release, which would admit a far node as one that votes.
+async fn ensure_knows_far(client: &client::Client) -> Result<(), JoinFailure> {
+    let version = client.call(v1::GetVersionRequest {}, async |channel, request| {
+        v1::clusters_client::ClustersClient::new(channel).get_version(request).await
+    });
+    let version = version.await.map_err(|error| JoinFailure::Unreachable(error.to_string()))?;
+
+    if version.protocol_version < Feature::FarNodes.protocol() {
+        let reason =
+            format!("its version {} has no far nodes; upgrade all nodes first", version.version);
+        return Err(JoinFailure::Refused(reason));
+    }
+    Ok(())
 }
 
 fn write_identity(

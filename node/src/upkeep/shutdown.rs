@@ -57,7 +57,8 @@ struct Request {
 impl Request {
     /// The request that applies to this boot of the machine.
     fn pending(node: &Upkeep, state: &State) -> Option<Request> {
-        let row = state.shutdown().filter(|row| row.step != Step::Starting)?;
+        let is_at_site = !state.is_far(node.store.node());
+        let row = state.shutdown().filter(|row| is_at_site && row.step != Step::Starting)?;
         let request = Request { operation: row.operation, wall_ms: row.requested_wall_ms };
         (is_same_boot(node, state, row) && !row.has_power_returned(state)).then_some(request)
     }

@@ -11,6 +11,7 @@ mod devices;
 pub(crate) mod disks;
 pub(crate) mod drains;
 pub(crate) mod failover;
+mod far;
 pub(crate) mod fleet;
 pub(crate) mod guest_access;
 pub(crate) mod images;

@@ -527,6 +527,9 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("RotateAuthority", json!({"mutation": {"validateOnly": true}}), 200),
         ("ShutDownCluster", json!({"mutation": {"validateOnly": true}}), 200),
         ("TransferLeader", json!({"node": "n3"}), 200),
+        ("MarkNodeFar", json!({"node": "n2", "far": {"projects": ["none"]}}), 400),
+        ("MarkNodeFar", json!({"node": "none"}), 404),
+        ("MarkNodeNear", json!({"node": "n2"}), 200),
         ("RemoveNode", json!({"node": "none"}), 404),
         ("RemoveNode", json!({"node": "n1"}), 200),
     ]
@@ -726,6 +729,8 @@ const ADMIN_CALLS: &[&str] = &[
     "DeleteOrphanedDisk",
     "RemoveHost",
     "TransferLeader",
+    "MarkNodeFar",
+    "MarkNodeNear",
     "RemoveNode",
 ];
 

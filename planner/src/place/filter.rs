@@ -22,6 +22,7 @@ const SUITABILITY: &[Filter] = &[
     pinned,
     labels,
     demands,
+    far,
     pool,
     disks,
     cpu,
@@ -107,6 +108,10 @@ fn labels(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
 
 fn demands(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     vm_demand_refusal(request.state, request.vm, candidate.host)
+}
+
+fn far(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    candidate.is_far.then(|| request.state.far_refusal(request.vm, candidate.host)).flatten()
 }
 
 fn pool(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {

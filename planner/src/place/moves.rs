@@ -102,9 +102,9 @@ impl<'a> Moves<'a> {
         self.hosts[host].host
     }
 
-    /// The own hosts that take VMs.
+    /// The site's hosts that take VMs. No optional move crosses the line to a far host.
     pub(crate) fn machines(&self) -> Vec<usize> {
-        let is_open = |host: &Host| host.machine().is_some() && host.is_schedulable();
+        let is_open = |host: &Host| self.state.is_at_site(host) && host.is_schedulable();
         (0..self.hosts.len()).filter(|host| is_open(self.host(*host))).collect()
     }
 

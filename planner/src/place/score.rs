@@ -23,23 +23,33 @@ pub(super) enum Score {
     FreeShare(u64),
 }
 
-/// Ranks a host for a VM; the highest is chosen. Machines come before zones, so `prefer_apart_from` never causes a machine
+/// The kinds of hosts. A VM goes to a lower one only if no host of a higher one fits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Tier {
+    Rented,
+    Far,
+    Site,
+}
+
+pub(super) const fn tier(candidate: &Candidate) -> Tier {
+    match candidate.host.kind {
+        Kind::Zone(_) => Tier::Rented,
+        Kind::Machine(_) if candidate.is_far => Tier::Far,
+        Kind::Machine(_) => Tier::Site,
+    }
+}
+
+/// Ranks a host for a VM; the highest is chosen. The tier comes first, so `prefer_apart_from` never causes a machine
 /// to be rented. Then come the hosts with the fewest VMs that this rule names, then those where the VM blocks no
 /// other VM's replica, and then the score decides. The members of a VM group spread over zones of equal price.
 pub(super) fn rank(
     candidate: &Candidate,
     request: &PlacementRequest,
-) -> (bool, Reverse<usize>, bool, Score, Reverse<usize>) {
+) -> (Tier, Reverse<usize>, bool, Score, Reverse<usize>) {
     let (host, crowding) = (candidate.host, &request.crowding);
     let (before, after) = (crowding.before_score(host), crowding.at(host));
     let spares_replicas = !request.affinity.blocks_replica(host);
-    (
-        host.machine().is_some(),
-        Reverse(before),
-        spares_replicas,
-        score(candidate, request),
-        Reverse(after),
-    )
+    (tier(candidate), Reverse(before), spares_replicas, score(candidate, request), Reverse(after))
 }
 
 fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {

@@ -12,7 +12,11 @@ use domain::{
     vm::ensure_migratable,
 };
 
-use super::{Candidate, Placement, PlacementRequest, explain, filter, score, wake};
+use super::{
+    Candidate, Placement, PlacementRequest, explain, filter,
+    score::{self, Tier},
+    wake,
+};
 
 /// Plans targets for the queued migrations in queue order, at most one for each free worker. Unplaceable VMs do not
 /// block others.
@@ -152,16 +156,17 @@ pub(super) fn best(
     request: &PlacementRequest,
     extra_filter: impl Fn(&Candidate) -> bool,
 ) -> Option<usize> {
-    let pick = |rented: bool| {
+    let pick = |tier: Tier| {
         let hosts = hosts.iter().enumerate();
         let fits = hosts.filter(|(_, host)| {
-            host.host.zone().is_some() == rented && filter::refusal(host, request).is_none()
+            score::tier(host) == tier && filter::refusal(host, request).is_none()
         });
         fits.filter(|(_, host)| extra_filter(host))
             .max_by_key(|(index, host)| (score::rank(host, request), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };
-    // Consider cloud providers' zones only if none of the cluster's own machines fits, not even a sleeping one.
+    // Leave the site only if none of its machines fits, not even a sleeping one.
     let can_wake = || hosts.iter().any(|it| wake::fits_once_awake(it, request) && extra_filter(it));
-    pick(false).or_else(|| if can_wake() { None } else { pick(true) })
+    let elsewhere = || pick(Tier::Far).or_else(|| pick(Tier::Rented));
+    pick(Tier::Site).or_else(|| if can_wake() { None } else { elsewhere() })
 }

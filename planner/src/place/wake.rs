@@ -104,7 +104,7 @@ fn can_be_woken(host: &Host) -> bool {
 }
 
 fn machines(state: &State) -> Vec<Candidate<'_>> {
-    let machines = state.hosts.values().filter(|host| host.machine().is_some());
+    let machines = state.hosts.values().filter(|host| state.is_at_site(host));
     machines.map(|host| Candidate::of(state, host)).collect()
 }
 
@@ -141,7 +141,7 @@ fn migration<'a>(
     Some(PlacementRequest { pinned_host, ..request.for_migration(state, instance) })
 }
 
-/// A trial placement on the cluster's own machines.
+/// A trial placement on the site's machines.
 struct WakePlan<'a> {
     hosts: Vec<Candidate<'a>>,
     placed: Vec<(VmId, HostId)>,

@@ -1,6 +1,10 @@
 //! Waking hosts. A host's size may follow `asleep `, `waking `, `failed ` or `cordoned `; all of these sleep.
+//! One that follows `far ` belongs to a far node.
 
-use domain::host::{Host, Kind, PowerPhase, Schedule, Status};
+use domain::{
+    host::{Host, Kind, PowerPhase, Schedule, Status},
+    node::{Far, Node},
+};
 use novacron_planner::place::{host_to_wake_for, hosts_to_wake};
 
 use super::*;
@@ -10,7 +14,14 @@ fn sleeping_state(hosts: &[&str], vms: &[&str]) -> State {
     let mut state = build_state(&sizes, vms);
     for (n, text) in (1..).zip(hosts) {
         let mut host = Host::clone(&state.hosts[&id(n)]);
-        if let (Some((word, _)), Kind::Machine(machine)) = (text.split_once(' '), &mut host.kind) {
+        if text.starts_with("far ") {
+            let far = Some(Far { projects: [name("default")].into(), ..Far::default() });
+            let node = Node { id: 2, name: name("n2"), far, ..Node::clone(&state.nodes[&1]) };
+            state.nodes.insert(2, node.into());
+            state.hosts.insert(host.id, Host { node: 2, ..host }.into());
+        } else if let (Some((word, _)), Kind::Machine(machine)) =
+            (text.split_once(' '), &mut host.kind)
+        {
             machine.power.phase =
                 if word == "waking" { PowerPhase::Waking } else { PowerPhase::Asleep };
             machine.power.failure = (word == "failed").then(String::new);
@@ -52,6 +63,9 @@ fn new_vms_wake_as_few_hosts_as_they_need_before_anything_is_rented() {
     check(&["waking 2/900", "4/900$30"], &["1/100"], "", "");
     check(&["failed 2/900", "4/900$30"], &["1/100"], "h2", "");
     check(&["asleep 2/900", "4/900$30"], &["4/100"], "h2", "");
+    check(&["far 8/900", "2/900"], &["1/100"; 3], "h2 h2 h1", "");
+    check(&["far 8/900", "asleep 2/900"], &["1/100"], "", "h2");
+    check(&["far 2/900", "4/900$30"], &["2/100"; 2], "h1 h2", "");
 }
 
 #[test]

@@ -73,6 +73,7 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
             .collect(),
         machine_types: host.cpus().machine_types.iter().cloned().collect(),
         lowers_baseline: state.baseline_loss(host).into_iter().cloned().collect(),
+        far: state.far_of(host).is_some(),
     }
 }
 

@@ -120,6 +120,8 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "GetCluster": ("GET", "/v1/cluster", False, False),
     "GetVersion": ("GET", "/v1/version", False, False),
     "RemoveNode": ("DELETE", "/v1/cluster/nodes/{node}", False, True),
+    "MarkNodeFar": ("POST", "/v1/cluster/nodes/{node}:markFar", True, True),
+    "MarkNodeNear": ("POST", "/v1/cluster/nodes/{node}:markNear", True, True),
     "TransferLeader": ("POST", "/v1/cluster:transferLeader", True, False),
     "Join": ("POST", "/v1/cluster:join", True, False),
     "ListCosts": ("GET", "/v1/costs", False, False),
@@ -897,6 +899,13 @@ class ExplainVmResponse(TypedDict, total=False):
     budgets: list[Budget]
 
 
+class Far(TypedDict, total=False):
+    projects: list[str]
+    replicas: bool
+    ports: bool
+    stores: list[str]
+
+
 class FieldChange(TypedDict, total=False):
     field: str
     old: str
@@ -1003,6 +1012,7 @@ class Host(TypedDict, total=False):
     usedDevices: dict[str, int]
     machineTypes: list[str]
     lowersBaseline: list[str]
+    far: bool
 
 
 class HostDevice(TypedDict, total=False):
@@ -1595,6 +1605,7 @@ class Node(TypedDict, total=False):
     hostsNotTakenUp: dict[str, str]
     asleep: bool
     problems: list[NodeProblem]
+    far: Far | None
 
 
 class NodeProblem(TypedDict, total=False):
@@ -2985,13 +2996,21 @@ class Methods:
         """Removes a node from the cluster. Its id is never used again."""
         return cast(Outcome, self.call("RemoveNode", {"mutation": mutation, "node": node}))
 
+    def mark_node_far(self, *, mutation: Mutation | None = None, node: str, far: Far | None = None) -> Outcome:
+        """Makes a node far, or changes the work that a far node takes. It is refused while one of its hosts has a VM that could not go there. Since protocol 8."""
+        return cast(Outcome, self.call("MarkNodeFar", {"mutation": mutation, "node": node, "far": far}))
+
+    def mark_node_near(self, *, mutation: Mutation | None = None, node: str) -> Outcome:
+        """Makes a far node an ordinary one, which may vote and get any VM. Since protocol 8."""
+        return cast(Outcome, self.call("MarkNodeNear", {"mutation": mutation, "node": node}))
+
     def transfer_leader(self, *, node: str | None = None) -> TransferLeaderResponse:
         """Transfers the leadership to another voter."""
         return cast(TransferLeaderResponse, self.call("TransferLeader", {"node": node}))
 
-    def join(self, *, secret: str | None = None, name: str | None = None, peer_address: str | None = None, api_address: str | None = None, store_id: str | None = None, signing_request: str | None = None, protocol_max: int | None = None, wall_ms: int | str | None = None, hosts: list[JoiningHost] | None = None) -> JoinResponse:
+    def join(self, *, secret: str | None = None, name: str | None = None, peer_address: str | None = None, api_address: str | None = None, store_id: str | None = None, signing_request: str | None = None, protocol_max: int | None = None, wall_ms: int | str | None = None, hosts: list[JoiningHost] | None = None, far: Far | None = None) -> JoinResponse:
         """Adds a machine that has a join token to the cluster."""
-        return cast(JoinResponse, self.call("Join", {"secret": secret, "name": name, "peerAddress": peer_address, "apiAddress": api_address, "storeId": store_id, "signingRequest": signing_request, "protocolMax": protocol_max, "wallMs": wall_ms, "hosts": hosts}))
+        return cast(JoinResponse, self.call("Join", {"secret": secret, "name": name, "peerAddress": peer_address, "apiAddress": api_address, "storeId": store_id, "signingRequest": signing_request, "protocolMax": protocol_max, "wallMs": wall_ms, "hosts": hosts, "far": far}))
 
     def list_costs(self, *, project: str | None = None, month: str | None = None, by: str | None = None, days: bool | None = None, limit: int | None = None, freshness: Freshness | None = None) -> ListCostsResponse:
         """Returns the costs of a month, grouped. They are worked out from prices and times, and are not a provider's invoice."""

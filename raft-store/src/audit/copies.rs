@@ -16,11 +16,15 @@ const COPIES: usize = 2;
 /// The most nodes that are asked about a chain at a time.
 const PEERS_MAX: usize = 4;
 
-/// The members after a chain's node, in a circle.
+/// The members after a chain's node, in a circle. Far ones come last.
 fn successors(state: &State, chain: Chain) -> impl Iterator<Item = NodeId> {
     let owner = chain.node().unwrap_or(0);
     let later = state.nodes.keys().copied().filter(move |node| *node > owner);
-    later.chain(state.nodes.keys().copied().filter(move |node| *node < owner))
+    let mut nodes: Vec<_> =
+        later.chain(state.nodes.keys().copied().filter(|node| *node < owner)).collect();
+
+    nodes.sort_by_key(|node| state.is_far(*node));
+    nodes.into_iter()
 }
 
 /// A node's copy of a chain.

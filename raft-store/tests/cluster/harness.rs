@@ -185,6 +185,7 @@ impl Cluster {
             store: id(200 + n),
             key_sha256: request_key_digest(&request).unwrap(),
             protocol_max: PROTOCOL_VERSION,
+            far: None,
         };
         let command = Command::Node(NodeCommand::Join(Box::new(join)));
         let leader = self.leader().await;

@@ -1749,6 +1749,17 @@ export interface components {
             /** @description Required. The caller confirms that all hosts of the source cluster are off. */
             sourceIsOff?: boolean;
         };
+        /** @description The work that a far node takes. Such a node is behind a line that may be slow or cut: it never votes, and its guests run on without the line. */
+        Far: {
+            /** @description Whether the cluster's published ports are open on its hosts too. */
+            ports?: boolean;
+            /** @description The projects whose VMs may go to its hosts, when they are sent there or the site is full. */
+            projects?: string[];
+            /** @description Whether its hosts hold replicas of those VMs. */
+            replicas?: boolean;
+            /** @description The backup stores that it can open. VMs whose policy names another stay at the site. Ignored in requests. */
+            stores?: string[];
+        };
         /** @description A field of a VM's spec that would change. */
         FieldChange: {
             /** @description The field's name in VmSpec. */
@@ -1980,6 +1991,8 @@ export interface components {
             readonly ended?: "guard" | "agent" | "person";
             /** Format: uint64 */
             readonly etag: string;
+            /** @description Whether its node is far. Its fencing is then none. */
+            readonly far?: boolean;
             /**
              * @description none, guard or watchdog: what ends its guests when it cannot renew its lease.
              * @enum {string}
@@ -2264,6 +2277,8 @@ export interface components {
         /** @description Sent by a machine that joins. It needs no credential: the token is one. */
         JoinRequest: {
             apiAddress?: string;
+            /** @description Set for a far node. A node whose protocol_version in GetVersion is below 8 would ignore it. */
+            far?: components["schemas"]["Far"];
             /** @description The hosts in its configuration. A name that is taken is refused. */
             hosts?: components["schemas"]["JoiningHost"][];
             name?: string;
@@ -2861,6 +2876,18 @@ export interface components {
             host?: string;
         };
         MarkDeviceCleanedResponse: Record<string, never>;
+        MarkNodeFarRequest: {
+            /** @description Replaces all the work that it takes. */
+            far?: components["schemas"]["Far"];
+            mutation?: components["schemas"]["Mutation"];
+            /** @description Name or id. */
+            node?: string;
+        };
+        MarkNodeNearRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description Name or id. */
+            node?: string;
+        };
         /** @description A measured average. */
         MeasuredPoint: {
             /**
@@ -3164,6 +3191,8 @@ export interface components {
              * @description Usage of its data disk, percent.
              */
             diskUsedPercent?: number;
+            /** @description Set if it is far. Since protocol 8. */
+            far?: components["schemas"]["Far"];
             /** @description Hosts in its configuration that it does not drive, each with the reason. Since protocol 5. */
             hostsNotTakenUp?: {
                 [key: string]: string;
@@ -6306,10 +6335,10 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, object_lock, network, price_limit, disks, purge, reboot, detach, expiry, unprotected or unplaceable. network, price_limit: a migration to or from a cloud changes these. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. object_lock: a store's locks can be bypassed, or are no longer renewed. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
+             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, object_lock, network, price_limit, disks, purge, reboot, detach, expiry, unprotected, unplaceable, schedule or kept_disks. network, price_limit, schedule: a migration to or from a cloud, or the return from one, changes these. kept_disks: after such a return, a newer disk no longer expires. network, unprotected: also a far node that gives up its published ports or its replicas. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. object_lock: a store's locks can be bypassed, or are no longer renewed. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
              * @enum {string}
              */
-            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "lost_writes" | "object_lock" | "network" | "price_limit" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable";
+            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "lost_writes" | "object_lock" | "network" | "price_limit" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable" | "schedule" | "kept_disks";
         };
         WatchResponse: {
             /** Format: uint64 */
@@ -6522,6 +6551,7 @@ export type EstimateMigrationRequest = components['schemas']['EstimateMigrationR
 export type Event = components['schemas']['Event'];
 export type ExplainVmResponse = components['schemas']['ExplainVmResponse'];
 export type FailOverStandbyRequest = components['schemas']['FailOverStandbyRequest'];
+export type Far = components['schemas']['Far'];
 export type FieldChange = components['schemas']['FieldChange'];
 export type FieldViolation = components['schemas']['FieldViolation'];
 export type FinishDeviceSignInRequest = components['schemas']['FinishDeviceSignInRequest'];
@@ -6611,6 +6641,8 @@ export type MapImageRequest = components['schemas']['MapImageRequest'];
 export type MappedImage = components['schemas']['MappedImage'];
 export type MarkDeviceCleanedRequest = components['schemas']['MarkDeviceCleanedRequest'];
 export type MarkDeviceCleanedResponse = components['schemas']['MarkDeviceCleanedResponse'];
+export type MarkNodeFarRequest = components['schemas']['MarkNodeFarRequest'];
+export type MarkNodeNearRequest = components['schemas']['MarkNodeNearRequest'];
 export type MeasuredPoint = components['schemas']['MeasuredPoint'];
 export type Member = components['schemas']['Member'];
 export type MigrateVmRequest = components['schemas']['MigrateVmRequest'];

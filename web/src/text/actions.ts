@@ -57,6 +57,8 @@ export const actions = {
     allocated: "Allocated",
     empty: "No VMs here.",
     fencing: "Fencing",
+    far: "none: far",
+    farFencing: "None: the host is far, so its guests run on if the line is cut",
     fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" } as Record<string, string>,
     ended: "Guests ended",
     guarded: (others: number) => `those that may fail over, by the guard${others ? `; ${others === 1 ? "1 other" : `${n(others)} others`} may still run` : ""}`,

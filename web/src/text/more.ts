@@ -230,6 +230,7 @@ const own = {
     tolerance: (count: number) => (count === 1 ? "1 more node may fail without stopping changes." : count ? `${n(count)} more nodes may fail without stopping changes.` : "If one more voter fails, nothing can be changed."),
     leaderless: "There is no leader, so it is not known which nodes keep up.",
     undrivenHost: (node: string, host: string, reason: string) => `${node} does not drive its host ${host}: ${reason}`,
+    far: (name: string, projects: string[]) => `${name} is far: it never votes, and gets ${projects.length > 0 ? `only the VMs of ${projects.join(", ")}` : "no VMs"}.`,
     lead: "Make leader",
     leadTitle: (name: string) => `Make ${name} the leader?`,
     leadEffect: "Changes wait for a moment. VMs do not notice.",

@@ -26,13 +26,13 @@ impl PeriodicTask for ImageReplicas {
             tracing::warn!(%error, "cannot remove unused image files; retrying");
         }
         let keepers: Vec<_> =
-            state.nodes.keys().copied().filter(|it| state.stays_awake(*it)).collect();
+            state.nodes.keys().copied().filter(|it| state.is_dependable(*it)).collect();
         for image in state.images.values().filter(|image| !image.files.is_empty()) {
             let has_files = image.files.iter().all(|file| files.path(file.sha256).is_some());
             let is_holder = image.holders.contains(&me);
             // An image from a backup has no holder until a restore has extracted it.
-            let wanted = is_holder
-                || !image.holders.is_empty() && image.is_kept_by(me, keepers.iter().copied());
+            let is_keeper = !state.is_far(me) && image.is_kept_by(me, keepers.iter().copied());
+            let wanted = is_holder || !image.holders.is_empty() && is_keeper;
             if (has_files != is_holder || wanted && !has_files)
                 && let Err(error) = files.fetch_missing(store, image, None).await
             {

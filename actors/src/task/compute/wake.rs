@@ -139,7 +139,8 @@ impl Wake {
         };
         let since = self.lacks_voter_since.take();
         let host = state.hosts_not_awake().find(|host| host.is_on_standby())?;
-        let nodes = status.voters.union(&status.learners).filter(|node| state.stays_awake(**node));
+        let nodes =
+            status.voters.union(&status.learners).filter(|node| state.is_dependable(**node));
         if nodes.filter(responds).count() as u64 >= state.setting(Key::VotersMax)
             || state.hosts_changing_power().any(Host::is_waking)
         {

@@ -79,13 +79,13 @@ fn fits_on_its_host(state: &State, vm: &Vm) -> bool {
     })
 }
 
-/// The own host with the most free memory to which the VM can migrate, and on which it fits.
+/// The site's host with the most free memory to which the VM can migrate, and on which it fits.
 fn larger_host(state: &State, vm: &Vm) -> Option<HostId> {
     let from = state.host_of(vm)?;
     let free = |host: &Host| host.allocatable().minus(state.allocated_on(host.id));
     let hosts = state.hosts.values().filter(|host| {
         host.id != from.id
-            && host.zone().is_none()
+            && state.is_at_site(host)
             && vm.required_capacity().fits(host.allocatable(), state.allocated_on(host.id))
             && migration_refusal(from, host).is_none()
             && vm::hardware_refusal(&vm.spec, Some(from), host).is_none()

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    Capacity, Evidence, Grant, Host, HostCommand, Kind, Lease, Machine, Status, Zone, fencing,
-    lease, pending_events, power, schedule, space, zone,
+    Capacity, Evidence, Fencing, Grant, Host, HostCommand, Kind, Lease, Machine, Status, Zone,
+    fencing, lease, pending_events, power, schedule, space, zone,
 };
 use crate::{
     Draft, Feature, Fence, State,
@@ -73,6 +73,8 @@ pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
         }
         HostCommand::Fencing { host, fence, fencing } => {
             let host = fencing::host_of_caller(draft, host, fence)?;
+            // The node may not know yet that it is far, and will then take the deadline from its guard.
+            let fencing = if draft.state().is_far(host.node) { Fencing::None } else { fencing };
             draft.put(host.with_machine(|machine| machine.fencing = fencing));
             lease::end_absence(draft, &host);
             Ok(())
@@ -233,6 +235,9 @@ fn check_regrant(state: &State, old: &Host, node: NodeId, boot: BootId) -> Resul
             old.name
         );
         return Err(Rejected::new(Reason::HostSaidDead, message));
+    }
+    if old.zone().is_some() && state.is_far(node) {
+        return Err(Rejected::new(Reason::HostUnfit, "a far node drives no zones of providers"));
     }
     if let Some(zone) = old.zone()
         && let Some(provider) =

@@ -209,7 +209,7 @@ impl State {
         self.hosts_not_awake_on(node).any(Host::is_asleep)
     }
 
-    /// Whether a node's machine neither sleeps nor is about to, so that it may get a vote or copies of images.
+    /// Whether a node's machine neither sleeps nor is about to.
     #[must_use]
     pub fn stays_awake(&self, node: NodeId) -> bool {
         self.hosts_not_awake_on(node).next().is_none()

@@ -2,7 +2,7 @@
 //!
 //! This compares sums and does no bin packing, so a large VM may fit into the total free capacity but on no single
 //! host. Zones are excluded: their VMs are not lost with a host, and their unlimited capacity must not hide that the
-//! machines are full.
+//! machines are full. So are far hosts, which most VMs cannot use.
 
 use crate::{
     State,
@@ -23,10 +23,12 @@ pub struct ReserveShare {
 }
 
 impl ReserveShare {
-    /// Computes the share of a host on which `used` is allocated. `None` for a zone.
+    /// Computes the share of a host on which `used` is allocated. `None` for a zone or a far host.
     #[must_use]
     pub fn of(state: &State, host: &Host, used: Capacity) -> Option<ReserveShare> {
-        host.machine()?;
+        if !state.is_at_site(host) {
+            return None;
+        }
         let free = if host.is_schedulable() {
             host.allocatable().minus(used)
         } else {
@@ -68,7 +70,7 @@ impl FailoverReserve {
     /// Whether each host's VMs could still fail over to the others after a VM of this size is placed on `host`.
     #[must_use]
     pub fn allows(&self, host: HostId, size: Capacity, can_fail_over: bool) -> bool {
-        // A VM in a zone takes no capacity from the machines.
+        // A VM in a zone or on a far host takes no capacity from the site.
         if !self.shares.iter().any(|share| share.host == host) {
             return true;
         }

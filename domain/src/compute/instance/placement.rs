@@ -130,6 +130,7 @@ pub(crate) fn placement_refusal(state: &State, vm: &Vm, host: &Host) -> Option<S
     let shortage = vm.required_capacity().shortage(host.allocatable(), state.allocated_on(host.id));
     let reason = label_refusal(&vm.spec.placement, host)
         .or_else(|| vm_demand_refusal(state, vm, host))
+        .or_else(|| state.far_refusal(vm, host))
         .or_else(|| pool_refusal(vm, host))
         .or_else(|| disk_refusal(state, vm, host))
         .or_else(|| Affinity::of(state, vm, &[]).refusal(host))
@@ -223,6 +224,7 @@ fn keeps_reserve(state: &State, vm: &Vm, host: &Host) -> bool {
 fn is_allowed_on(state: &State, vm: &Vm, host: &Host) -> bool {
     label_refusal(&vm.spec.placement, host).is_none()
         && vm_demand_refusal(state, vm, host).is_none()
+        && state.far_refusal(vm, host).is_none()
         && pool_refusal(vm, host).is_none()
         && disk_refusal(state, vm, host).is_none()
         && network_refusal(state, vm, host).is_none()

@@ -305,7 +305,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     rented::count_actual_machine(draft.state(), &old, &mut new);
     if let Some(host) = draft.state().hosts.get(&old.host).filter(|_| started_since) {
         // The node chose the same a moment ago. If hosts have changed since, the hypervisor checks each migration too.
-        new.platform = draft.state().platform(&new.spec, host).into_stored();
+        new.platform = draft.state().platform(&vm.project, &new.spec, host).into_stored();
         new.boots_from_cdrom = false;
     }
     // A restarted guest may get different addresses.

@@ -1,10 +1,10 @@
 //! Commands that add and remove nodes, and nodes' health reports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{NodeProblem, ReportedCondition, decide};
+use super::{Far, NodeProblem, ReportedCondition, decide};
 use crate::{
     Draft, Feature,
     id::{Digest, NodeId, StoreId},
@@ -26,6 +26,15 @@ pub enum NodeCommand {
         /// The node.
         node: NodeId,
     },
+    /// Make a node far or near, or change the work that a far one takes. Since protocol 8.
+    SetFar {
+        /// The node.
+        node: NodeId,
+        /// `None` makes it near.
+        far: Option<Far>,
+    },
+    /// A far node's report of the backup stores that it can open. Since protocol 8.
+    ReachedStores(BTreeSet<Name>),
 }
 
 /// A machine's request to join the cluster.
@@ -46,6 +55,9 @@ pub struct Join {
     pub key_sha256: Digest,
     /// The newest protocol version it understands.
     pub protocol_max: u32,
+    /// Set if it is far. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub far: Option<Far>,
 }
 
 /// A node's periodic health report.
@@ -79,7 +91,11 @@ impl ResourceCommand for NodeCommand {
             NodeCommand::Report(health) => Facts::NODE
                 .needs_if(!health.refused_hosts.is_empty(), Feature::RefusedHosts)
                 .needs_if(!health.problems.is_empty(), Feature::NodeProblems),
-            NodeCommand::Join(_) => Facts::TOKEN.grows(),
+            NodeCommand::Join(join) => {
+                Facts::TOKEN.grows().needs_if(join.far.is_some(), Feature::FarNodes)
+            }
+            NodeCommand::SetFar { .. } => Facts::ADMIN.needs(Feature::FarNodes),
+            NodeCommand::ReachedStores(_) => Facts::NODE.needs(Feature::FarNodes),
             NodeCommand::Remove { .. } => Facts::ADMIN,
         }
     }

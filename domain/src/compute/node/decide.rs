@@ -1,10 +1,10 @@
 //! Handlers of node commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{HealthReport, Join, Node, NodeCommand, NodeCondition, NodeProblem};
+use super::{HealthReport, Join, Node, NodeCommand, NodeCondition, NodeProblem, far};
 use crate::{
-    Draft, Feature, Revision,
+    Draft, Feature, Revision, State,
     host::Evidence,
     id::NodeId,
     limit,
@@ -25,6 +25,8 @@ pub(super) fn decide(draft: &mut Draft, command: NodeCommand) -> Result<(), Reje
         NodeCommand::Join(join) => admit(draft, *join),
         NodeCommand::Report(health) => report(draft, *health),
         NodeCommand::Remove { node } => remove(draft, node),
+        NodeCommand::SetFar { node, far } => far::set(draft, node, far),
+        NodeCommand::ReachedStores(stores) => far::record_stores(draft, stores),
     }
 }
 
@@ -59,6 +61,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         );
         return Rejected::check_violations(vec![Violation::new("protocol_max", message)]);
     }
+    join.far.iter().try_for_each(|far| far.check(state))?;
     draft.ensure_below_limit("nodes", state.nodes.len(), limit::NODES_MAX)?;
     let id = draft.index();
     draft.add_effect(Effect::TokenUsed(token.id, id));
@@ -75,6 +78,8 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         refused_hosts: BTreeMap::new(),
         problems: Vec::new(),
         has_maintenance_program: false,
+        far: join.far,
+        reached_stores: BTreeSet::new(),
         joined_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
     });
@@ -128,11 +133,10 @@ fn clock_skew_ms(wall_ms: u64, leader_wall_ms: u64) -> i64 {
     ahead / STEP * STEP
 }
 
-fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
-    let state = draft.state();
-    let node = state.nodes.get(&id).ok_or_else(|| Rejected::not_found(Node::KIND, id))?;
+/// Refuses to take the vote from a node that the quorum needs.
+pub(super) fn ensure_quorum_without(state: &State, node: &Node) -> Result<(), Rejected> {
     if state.has(Feature::NeededVoters)
-        && state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&id))
+        && state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&node.id))
     {
         let message = format!(
             "other voters are unreachable, and without node {} the cluster would lose its quorum; bring them back or \
@@ -141,9 +145,17 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
         );
         return Err(Rejected::new(Reason::LastVoter, message));
     }
+    Ok(())
+}
+
+fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
+    let state = draft.state();
+    let node = state.nodes.get(&id).ok_or_else(|| Rejected::not_found(Node::KIND, id))?;
+    ensure_quorum_without(state, node)?;
     if state.nodes.len() == 1 {
         return Err(Rejected::new(Reason::LastVoter, "the last node cannot be removed"));
     }
+    far::ensure_other_near_node(state, node)?;
     // Providers' zones, which are stored as hosts, do not block the removal: another node takes them over.
     let hosts = state.hosts.values().filter(|host| host.node == id && host.zone().is_none());
     // Nor do hosts that are confirmed dead: a thief must not stay a member until their VMs are dealt with.

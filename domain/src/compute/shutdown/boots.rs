@@ -4,7 +4,7 @@ use super::{Shutdown, Step};
 use crate::{Feature, State, host::Host, id::BootId};
 
 fn reachable_machines(state: &State) -> impl Iterator<Item = (&Host, BootId)> {
-    let hosts = state.hosts.values().filter(|host| host.is_reachable());
+    let hosts = state.hosts.values().filter(|host| host.is_reachable() && state.is_at_site(host));
     hosts.filter_map(|host| Some((&**host, host.boot()?)))
 }
 

@@ -15,21 +15,21 @@ use crate::{
 const GRACE_MS_MAX: u64 = 86_400_000;
 
 impl State {
-    /// The VMs whose guest was last seen in the memory of an own machine, or may be starting there. Canaries and boot
+    /// The VMs whose guest was last seen in the memory of a machine at the site, or may be starting there. Canaries and boot
     /// tests do not count.
     pub fn guests_on_machines(&self) -> impl Iterator<Item = (&Vm, &Host)> {
         self.instances.values().filter_map(|instance| {
-            let host = self.hosts.get(&instance.host).filter(|host| host.machine().is_some())?;
+            let host = self.hosts.get(&instance.host).filter(|host| self.is_at_site(host))?;
             let vm = self.vms.get(&instance.vm).filter(|vm| !self.is_temporary(vm))?;
             let may_run = instance.phase.is_in_memory() || vm.may_be_starting(instance);
             may_run.then_some((&**vm, &**host))
         })
     }
 
-    /// The shutdown in progress, unless the VM is on a rented machine.
+    /// The shutdown in progress, unless the VM is on a far host or a rented machine.
     fn shutdown_for(&self, vm: &Vm) -> Option<&Shutdown> {
         let row = self.shutdown().filter(|_| self.has(Feature::ShutdownHolds))?;
-        self.host_of(vm).is_none_or(|host| host.machine().is_some()).then_some(row)
+        self.host_of(vm).is_none_or(|host| self.is_at_site(host)).then_some(row)
     }
 
     /// Whether the VM's guest must not start, because its machine is powering off.

@@ -51,6 +51,14 @@ pub(super) fn ensure_deletable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         );
         return Err(Rejected::new(Reason::DeletionProtected, message));
     }
+    if vm.spec.deletion_protection && hooks::is_last_copy(state, vm) {
+        let message = format!(
+            "VM {0} is protected, and is the last copy of its guest; run `novacron vm activate {0}`, and update it with \
+             `--deletion-protection false` first",
+            vm.name
+        );
+        return Err(Rejected::new(Reason::DeletionProtected, message));
+    }
     if let Some(clone) = state.pending_clone_of(vm.id, None) {
         let message =
             format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);

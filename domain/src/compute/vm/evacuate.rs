@@ -41,6 +41,7 @@ pub(super) fn migrate(
     }
     if let Some(to) = to.and_then(|to| state.hosts.get(&to))
         && let Some(reason) = vm_demand_refusal(state, &vm, to)
+            .or_else(|| state.far_refusal(&vm, to))
             .or_else(|| network_refusal(state, &vm, to))
             .or_else(|| state.rate_limit_refusal(&vm, to))
     {

@@ -339,6 +339,7 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
     }
     let missing = match (host.fencing(), vm.spec.failover) {
         (_, Failover::Stay) => "the VM's failover is stay, so its guest may still be running there",
+        _ if state.is_far(host.node) => "it is far, so its guests run on if only the line is cut",
         (Fencing::None, Failover::Rebuild | Failover::Restart) => {
             "it has no guard that ends the guest"
         }

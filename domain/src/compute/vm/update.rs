@@ -66,6 +66,7 @@ pub(super) fn update(
     }
     let has_new_end = spec.until_wall_ms != vm.spec.until_wall_ms;
     vm.spec = Arc::new(spec);
+    crate::node::ensure_not_tied(draft.state(), &old, &vm)?;
     update_addresses(draft, &mut vm, &old)?;
     rate_limits::check_change(draft.state(), &vm, &old)?;
     if has_new_end {

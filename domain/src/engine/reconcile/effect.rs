@@ -17,7 +17,7 @@ use crate::{
     member::{self, MemberKey},
     migration,
     name::Name,
-    network,
+    network, node,
     operation::{self, Operation, Progress},
     project,
     provider::{self, NewZone},
@@ -47,6 +47,8 @@ pub(crate) enum Effect {
     TokenUsed(TokenId, NodeId),
     /// A node was removed: no node drives its hosts, and its copies of images are lost.
     NodeRemoved(NodeId),
+    /// A node has become far or near.
+    DistanceChanged(NodeId),
     /// A project was deleted.
     ProjectDeleted(Name),
     /// An image was deleted.
@@ -209,6 +211,7 @@ impl Effect {
                 credential::revoke_of_node(draft, id);
                 crate::authority::node_removed(draft);
             }
+            Effect::DistanceChanged(id) => node::distance_changed(draft, id),
             Effect::ProjectDeleted(name) => {
                 credential::forget_project(draft, &name);
                 member::forget_project(draft, &name);
@@ -220,6 +223,7 @@ impl Effect {
                 image::project_deleted(draft, &name);
                 network::project_deleted(draft, &name);
                 remote::project_deleted(draft, &name);
+                node::project_deleted(draft, &name);
             }
             Effect::ImageDeleted(id) => {
                 provider::forget_image(draft, id);

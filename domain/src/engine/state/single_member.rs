@@ -21,6 +21,9 @@ use crate::{
 /// More disk changes than a host can have applied to one VM since the state was saved.
 pub(crate) const CHANGE_COUNT_GAP: u32 = 1 << 20;
 
+/// The most gaps that one restore adds, so that a count has room for many restores.
+const EPOCH_GAPS_MAX: u16 = 64;
+
 /// The node, epoch and credentials with which the cluster continues.
 #[derive(Clone, Debug)]
 pub struct NewEpoch {
@@ -57,7 +60,8 @@ impl State {
         }
         let has_keys =
             self.nodes.get(&node.id).is_some_and(|old| old.key_sha256 == node.key_sha256);
-        draft.put(node);
+        // The only member must vote.
+        draft.put(Node { far: None, reached_stores: Default::default(), ..node });
         if !has_keys {
             crate::authority::abandon(&mut draft, "the restored cluster has a new CA");
         }
@@ -90,8 +94,12 @@ impl State {
         }
         let instances: Vec<Instance> =
             draft.state().instances.values().map(|instance| Instance::clone(instance)).collect();
+        // An earlier restore of the same state has used the counts of the epochs in between.
+        let gap =
+            CHANGE_COUNT_GAP * u32::from(epoch.saturating_sub(self.epoch).clamp(1, EPOCH_GAPS_MAX));
         for instance in instances {
-            let (fence, changes) = (draft.revision(), raise_change_count(&mut draft, &instance));
+            let fence = draft.revision();
+            let changes = raise_change_count(&mut draft, &instance, gap);
             draft.put(Instance { fence, inherited: true, changes, ..instance });
         }
         reconcile(&mut draft);
@@ -102,7 +110,7 @@ impl State {
 /// Raises the VM's disk change count. The host may have applied more changes than this state knows of, so the next
 /// change needs a number above all of them, or it would count as done. Returns the instance's count in the new
 /// numbering.
-fn raise_change_count(draft: &mut Draft, instance: &Instance) -> u32 {
+fn raise_change_count(draft: &mut Draft, instance: &Instance, gap: u32) -> u32 {
     let state = draft.state();
     let host = state.hosts.get(&instance.host);
     let can_change = instance.role == Role::Active
@@ -111,7 +119,8 @@ fn raise_change_count(draft: &mut Draft, instance: &Instance) -> u32 {
     let Some(vm) = state.vms.get(&instance.vm).filter(|_| can_change) else {
         return instance.changes;
     };
-    let (changes, is_done) = (vm.changes + CHANGE_COUNT_GAP, instance.changes >= vm.changes);
+    let changes = vm.changes + gap;
+    let is_done = instance.changes >= vm.changes;
     let vm = Vm { changes, ..Vm::clone(vm) };
     draft.put(vm);
     // A change that was pending is applied again, which is idempotent.

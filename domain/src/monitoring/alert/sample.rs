@@ -66,9 +66,9 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
         Signal::SilentVoters => {
             state.voters.as_ref().map_or_else(Vec::new, |it| cluster_wide(it.unreachable.into()))
         }
-        // With fewer than three nodes the failure tolerance is always 0, so an alert would be noise.
+        // With fewer than three nodes that can vote, the failure tolerance is always 0, so an alert would be noise.
         Signal::LosableVoters => {
-            let voters = state.voters.as_ref().filter(|_| state.nodes.len() >= 3);
+            let voters = state.voters.as_ref().filter(|_| state.near_node_count() >= 3);
             voters.map_or_else(Vec::new, |it| cluster_wide(it.failure_tolerance.into()))
         }
         Signal::StuckOperations => {

@@ -218,6 +218,12 @@ fn put(draft: &mut Draft, address: Address) -> Result<(), Rejected> {
             );
             return Err(invalid("vm", message));
         }
+        let hosts = [state.instance_of(id), state.secondary_of(id)].into_iter().flatten();
+        let mut hosts = hosts.filter_map(|instance| state.hosts.get(&instance.host));
+        if hosts.any(|host| state.far_of(host).is_some()) {
+            let message = format!("VM {} is on a far host; migrate it to the site first", vm.name);
+            return Err(invalid("vm", message));
+        }
         if let Some(other) = state.external_address_of(id).filter(|it| it.name != address.name) {
             let message = format!(
                 "VM {} has address {} already; move or delete that first",

@@ -122,7 +122,8 @@ impl State {
     }
 
     fn can_be_gate(&self, host: &Host) -> bool {
-        self.current_link(host).is_some_and(|link| link.report.dials && !link.health.down)
+        self.is_at_site(host)
+            && self.current_link(host).is_some_and(|link| link.report.dials && !link.health.down)
     }
 
     /// Keeps the current gate if it is fit. Otherwise takes an open host with the fewest tunnels.

@@ -25,6 +25,19 @@ pub struct MovableNic {
     external: Option<Name>,
 }
 
+impl MovableNic {
+    /// Names its published ports and its external address.
+    #[must_use]
+    pub fn ways_in(&self) -> BTreeSet<String> {
+        let ports = self.publish.iter().map(|publish| format!("port {publish}"));
+        ports.chain(self.external.iter().map(|name| format!("external address {name}"))).collect()
+    }
+
+    pub(crate) fn without_ways_in(self) -> MovableNic {
+        MovableNic { publish: BTreeSet::new(), external: None, ..self }
+    }
+}
+
 impl State {
     /// A VM's NIC, if it has just one, and that is on a routed network of its project.
     #[must_use]

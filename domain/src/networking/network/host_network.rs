@@ -66,6 +66,20 @@ pub struct HostNetwork {
     pub rented: BTreeMap<PublishedPort, Option<BTreeSet<Prefix>>>,
     /// The external addresses of NICs on this host.
     pub external: BTreeMap<Ipv4Addr, ExternalAddress>,
+    /// On a far host: the way to the site's other machines. `None` also while no host there can be the gate.
+    #[serde(default)]
+    pub site: Option<Box<SiteRoute>>,
+}
+
+/// The outside addresses that a far host's guests reach through a host at the site.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteRoute {
+    /// The peer that translates new connections.
+    pub gate: HostNumber,
+    /// IPv4 prefixes, which do not overlap.
+    pub prefixes: BTreeSet<Prefix>,
+    /// The far host's own subnets, which do not overlap either.
+    pub except: BTreeSet<Prefix>,
 }
 
 /// Another host.

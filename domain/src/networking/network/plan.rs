@@ -13,7 +13,7 @@ use std::{
 use super::{
     Allow, ExternalAddress, Firewall, GroupId, HostLink, HostNetwork, HostNumber, LocalNic, Move,
     NameRecord, Namespace, Network, NetworkNumber, NicAddress, Peer, Prefix, PublishedPort, SHARED,
-    TUNNEL_MTU, Via, vm_group,
+    TUNNEL_MTU, Via, far, vm_group,
 };
 use crate::{
     Revision, State, codec,
@@ -49,6 +49,7 @@ pub fn plan(state: &State, host: HostId) -> Option<HostNetwork> {
         draining: BTreeSet::new(),
         rented: BTreeMap::new(),
         external: BTreeMap::new(),
+        site: None,
     };
     for instance in state.instances_on(host).filter(|it| it.role != Role::Retiring) {
         planner.add_local(&mut plan, instance);
@@ -63,6 +64,7 @@ pub fn plan(state: &State, host: HostId) -> Option<HostNetwork> {
     }
     planner.add_routes_and_names(&mut plan);
     vm_group::add_to_plan(&mut plan, state, own);
+    far::add_to_plan(&mut plan, state, own);
     Some(plan)
 }
 

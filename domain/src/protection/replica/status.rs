@@ -151,6 +151,7 @@ impl State {
             .then(|| "not the host to which the VM is pinned".to_owned())
             .or_else(|| label_refusal(&vm.spec.placement, host))
             .or_else(|| vm_demand_refusal(self, vm, host))
+            .or_else(|| self.far_refusal(vm, host))
             .or_else(|| hardware_refusal(&vm.spec, None, host))
             .or_else(|| device_refusal(self, vm, host, &[]))
             .or_else(|| network_refusal(self, vm, host))

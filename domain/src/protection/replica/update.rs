@@ -147,6 +147,8 @@ impl State {
             && self.volume_capability(vm).is_none_or(|it| host.supports(it))
             && label_refusal(&vm.spec.placement, host).is_none()
             && vm_demand_refusal(self, vm, host).is_none()
+            && self.far_of(host).is_none_or(|far| far.holds_replicas)
+            && self.far_refusal(vm, host).is_none()
             && hardware_refusal(&vm.spec, None, host).is_none()
             && vm.spec.devices.keys().all(|kind| host.devices().contains_key(kind))
     }

@@ -185,7 +185,6 @@ impl State {
                 ),
             ));
         }
-        let (pool, origin, remote) = (None, None, None);
         let addresses = if wanted.keeps_nic { vm.addresses.clone() } else { Vec::new() };
         let target = Vm {
             id: VmId::nil(),
@@ -193,9 +192,9 @@ impl State {
             image,
             image_disk_mib: 0,
             adopted: false,
-            pool,
-            origin,
-            remote,
+            pool: None,
+            origin: None,
+            remote: None,
             addresses,
             ..vm.clone()
         };

@@ -9,29 +9,27 @@ use super::{
 };
 use crate::{
     Draft, Feature, State,
-    conflicts::Act,
     id::VmId,
     instance::Phase,
     limit, network,
     operation::Status,
     reconcile::Effect,
-    rejected::{Reason, Rejected},
     remote::{self, Content},
     setting::Key,
-    vm::{self, Desired, DiskOrigin, Vm},
+    vm::{self, Desired, Vm},
 };
 
 /// A target that has failed its check is kept for this long, since its guest may have written something, seconds.
 const FAILED_KEEP_S: u32 = 86_400;
 
-fn edit(draft: &mut Draft, id: VmId, change: impl FnOnce(&mut Draft, Vm) -> Vm) {
+pub(super) fn edit(draft: &mut Draft, id: VmId, change: impl FnOnce(&mut Draft, Vm) -> Vm) {
     if let Some(vm) = draft.state().vms.get(&id).map(|vm| Vm::clone(vm)) {
         let vm = change(draft, vm);
         draft.put(vm);
     }
 }
 
-fn set_role(draft: &mut Draft, row: &CloudMigration, vm: VmId, role: Option<Role>) {
+pub(super) fn set_role(draft: &mut Draft, row: &CloudMigration, vm: VmId, role: Option<Role>) {
     edit(draft, vm, |_, vm| {
         vm.with_remote(|remote| remote.cloud = role.map(|role| (row.id, role)))
     });
@@ -157,7 +155,7 @@ pub(super) fn expire(draft: &mut Draft, row: &CloudMigration) {
 }
 
 /// Whether the VM's guest does not run, and is not about to start.
-fn is_off(state: &State, vm: &Vm) -> bool {
+pub(super) fn is_off(state: &State, vm: &Vm) -> bool {
     let is_stopped = matches!(vm.desired, Desired::Stopped | Desired::Killed);
     state.instance_of(vm.id).map_or(is_stopped, |it| match it.phase == Phase::Failed {
         true => it.rental.is_none(),
@@ -165,23 +163,18 @@ fn is_off(state: &State, vm: &Vm) -> bool {
     })
 }
 
-fn is_active(vm: &&Arc<Vm>) -> bool {
+pub(super) fn is_active(vm: &&Arc<Vm>) -> bool {
     vm.passive().is_none() && !vm.deleting
 }
 
-/// The VM that has replaced a retired one.
-fn successor<'a>(state: &'a State, row: &CloudMigration) -> Option<&'a Arc<Vm>> {
-    let known = [row.heir, Some(row.target), Some(row.source)].into_iter().flatten();
-    let named = state.vm_named(&row.project, &row.name);
-    let named = named.filter(|_| !state.has(Feature::RecordedSuccessors));
-    known.filter_map(|id| state.vms.get(&id)).chain(named).find(is_active)
-}
-
-/// Like [`successor`], or else a VM that may be it: a further migration under protocol 7 has recorded no heir.
-fn possible_successor<'a>(state: &'a State, row: &CloudMigration) -> Option<&'a Arc<Vm>> {
-    let named = state.vm_named(&row.project, &row.name).filter(is_active);
-    let migrated = named.filter(|vm| vm.disk_origin() == DiskOrigin::Restored);
-    successor(state, row).or(migrated)
+impl State {
+    /// The VM that has replaced a retired one.
+    #[must_use]
+    pub fn successor(&self, row: &CloudMigration) -> Option<&Arc<Vm>> {
+        let named = self.vm_named(&row.project, &row.name);
+        let named = named.filter(|_| !self.has(Feature::RecordedSuccessors));
+        row.lineage().filter_map(|id| self.vms.get(&id)).chain(named).find(is_active)
+    }
 }
 
 /// Records `to` as the heir in each finished migration whose guest was in `from`.
@@ -190,7 +183,7 @@ fn record_heir(draft: &mut Draft, from: VmId, to: VmId) {
     let is_affected = |row: &&Arc<CloudMigration>| {
         matches!(row.step, Step::Keep(..))
             && state.has(Feature::RecordedSuccessors)
-            && [row.heir, Some(row.source), Some(row.target)].contains(&Some(from))
+            && row.lineage().any(|id| id == from)
     };
 
     let rows: Vec<_> = state.cloud_migrations.values().filter(is_affected).cloned().collect();
@@ -199,7 +192,7 @@ fn record_heir(draft: &mut Draft, from: VmId, to: VmId) {
     }
 }
 
-fn return_to_source(draft: &mut Draft, row: CloudMigration, reason: &str) {
+pub(super) fn return_to_source(draft: &mut Draft, row: CloudMigration, reason: &str) {
     switch(draft, &row, row.target, row.source, "failed");
     set_desired(draft, row.source, Desired::Running);
     retire(draft, row, Status::RolledBack, reason);
@@ -216,7 +209,7 @@ pub(super) fn advance(draft: &mut Draft, row: CloudMigration) {
     let Step::Keep(id, until_ms) = row.step else { return };
     // If the successor has lost its disk, this one is all that is left.
     let is_replaced = || {
-        let instance = successor(state, &row).and_then(|vm| state.instance_of(vm.id));
+        let instance = state.successor(&row).and_then(|vm| state.instance_of(vm.id));
         instance.is_some_and(|it| it.phase.has_disks() && state.is_state_known(it))
             && state.pending_clone_of(id, None).is_none()
     };
@@ -225,50 +218,6 @@ pub(super) fn advance(draft: &mut Draft, row: CloudMigration) {
     } else if draft.wall_ms() >= until_ms && state.is_wall_time_confirmed() && is_replaced() {
         state.spare(id).into_iter().for_each(|it| vm::discard(draft, it));
     }
-}
-
-/// Makes a retired VM an ordinary one again, or ends a return whose target is unreachable.
-pub(crate) fn activate(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
-    draft.reply_object("vm", vm.id);
-    let state = draft.state();
-    let row = state
-        .cloud_migration_of(vm)
-        .ok_or_else(|| Rejected::not_found("migration of VM", &vm.name))?;
-    let row = CloudMigration::clone(row);
-    if let Step::Return(reason) = row.step.clone()
-        && vm.id == row.source
-    {
-        draft.step(|draft| return_to_source(draft, row, &reason));
-        return Ok(());
-    }
-    state.ensure_allowed(vm, Act::Activate)?;
-    let is_reachable = |it: &Vm| state.instance_of(it.id).is_none_or(|it| state.is_reachable(it));
-    if let Some(running) =
-        possible_successor(state, &row).filter(|it| !is_off(state, it) && is_reachable(it))
-    {
-        let message =
-            format!("VM {} has replaced VM {}; stop or delete it first", running.name, vm.name);
-        return Err(Rejected::new(Reason::VmState, message));
-    }
-
-    let successor = successor(state, &row).map(|it| it.id);
-    let mut handed_over = Ok(());
-    if let Some(nic) = &row.nic {
-        draft.step(|draft| handed_over = network::hand_over(draft, nic, successor, vm.id));
-    }
-    handed_over.map_err(|reason| {
-        let message =
-            format!("VM {} needs its NIC back, but {reason}; change that VM first", vm.name);
-        Rejected::new(Reason::VmState, message)
-    })?;
-
-    draft.step(|draft| {
-        draft.delete::<CloudMigration>(row.id);
-        successor.into_iter().for_each(|from| record_heir(draft, from, vm.id));
-        edit(draft, vm.id, |draft, vm| remote::make_active(draft, &vm));
-        set_role(draft, &row, vm.id, None);
-    });
-    Ok(())
 }
 
 /// Ends all migrations after a recovery or restore. Either VM may have the guest by now, so neither starts or expires.

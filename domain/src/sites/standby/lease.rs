@@ -92,12 +92,20 @@ impl State {
             || row.grantor(Grantor::Standby).is_some_and(is_deleted)
     }
 
-    /// Whether the VM belongs in its project's claim.
+    /// Whether a witness may let the standby site start the VM, now or once the VM is in the claim.
+    pub(crate) fn has_witness(&self, vm: &Vm) -> bool {
+        let lease = self.standbys.get(&vm.project).and_then(|row| row.lease());
+        self.needs_site_lease(vm)
+            || lease.is_some_and(|lease| !lease.is_withdrawn) && self.belongs_in_standby(vm)
+    }
+
+    /// Whether the VM belongs in its project's claim. One on a far host does not, since a cut line would end its guest.
     #[must_use]
     pub fn is_claimable(&self, vm: &Vm) -> bool {
         let lease = self.standbys.get(&vm.project).and_then(|row| row.lease());
         lease.is_some_and(|lease| !lease.is_withdrawn && lease.locks.is_complete())
             && self.belongs_in_standby(vm)
+            && self.host_of(vm).is_none_or(|host| self.far_of(host).is_none())
             && vm.replication().is_some()
             && vm.outgoing().is_none()
             && self.host_of(vm).is_none_or(|it| !it.is_reachable() || it.fencing() != Fencing::None)

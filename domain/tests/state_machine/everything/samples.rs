@@ -29,6 +29,8 @@ const MODELLED: &[&str] = &[
     "shutdown.",
     "link.report",
     "node.report",
+    "node.set-far",
+    "node.reached-stores",
     "replica.complete",
     "replica.removed",
     "replica.released",

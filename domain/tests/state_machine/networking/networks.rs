@@ -3,6 +3,7 @@
 
 mod addresses;
 pub mod commands;
+mod far;
 mod health;
 mod nat;
 mod packet;

@@ -4,7 +4,8 @@ use novacron_domain::{
     State,
     alert::AlertState,
     cloud_migration::{
-        BootDisk, CloudCommand, CloudMigration, CloudReport, Options, Place, Step, Target,
+        BootDisk, CloudCommand, CloudMigration, CloudReport, KEPT_FOR_EVER, Options, Place, Step,
+        Target,
     },
     host::Host,
     image::{File, FileKind, ImageCommand},
@@ -12,6 +13,8 @@ use novacron_domain::{
     operation::{Operation, OperationCommand},
     remote::RemoteCommand,
     rental::RentalPolicy,
+    schedule::{Schedule, VmScheduleCommand},
+    vm::{Desired, SpecPatch},
     vm_group::HealthCheck,
 };
 
@@ -20,7 +23,9 @@ use crate::{
         rental::{ZONE, grant_default_zone},
         undelete::set_opt_ins,
     },
-    networking::networks::commands::{create_network, vm_spec, with_prefix},
+    networking::networks::commands::{
+        create_firewall, create_network, labels, next_report, vm_spec, with_prefix,
+    },
     protection::backups::*,
     sample::{networks::link, remote::cloud_options},
 };
@@ -77,7 +82,8 @@ fn at_home_with(nics: Option<&str>) -> World {
 
     let mut spec = VmSpec::new(name("disk"), 1, 64);
     if let Some(VmSpec { nics, publish, .. }) = nics.map(vm_spec) {
-        let (host, report) = (id(1), Box::new(LinkReport { dials: true, ..link(1) }));
+        let host = id(1);
+        let report = Box::new(LinkReport { dials: true, ..link(1) });
         let fence = world.state.hosts[&host].fence;
         world.apply_as_node(Command::Link(LinkCommand::Report { host, fence, report })).unwrap();
         send(&mut world, create_network("lab", with_prefix("10.200.0.0/24"))).unwrap();
@@ -296,7 +302,6 @@ fn old_vm_gets_its_nic_back_unless_another_vm_has_the_address() {
     for is_taken in [false, true] {
         let mut migration = Migration::begin(on_network(), with_nic(to_cloud()));
         let row = migration.row().unwrap();
-        let (nic, _) = migration.nic();
         let address = migration.world.state.vms[&row.source].addresses[0].ipv4;
         migration.finish();
 
@@ -315,15 +320,138 @@ fn old_vm_gets_its_nic_back_unless_another_vm_has_the_address() {
 
         let refusal = activated.err().map(|it| it.message);
         assert_eq!(refusal.is_some_and(|it| it.contains("needs its NIC back")), is_taken);
-        assert_eq!(world.state.movable_nic(&world.state.vms[&row.source]) == nic, !is_taken);
+        let old = &world.state.vms[&row.source];
+        assert_eq!(old.addresses[0].ipv4 == address, !is_taken);
+        assert!(old.spec.publish.is_empty(), "its port may have been closed since");
     }
+}
+
+/// Returns a cluster whose VM has migrated and was stopped at its target, and the migration's row.
+fn stopped_at_target(world: World, options: Options) -> (World, Arc<CloudMigration>) {
+    let mut migration = Migration::begin(world, options);
+    let row = migration.row().unwrap();
+    migration.finish();
+
+    let stop = VmCommand::Stop { vm: row.target, force: true, operation: new_id() };
+    send(&mut migration.world, Command::Vm(stop)).unwrap();
+    migration.run_hosts();
+    (migration.world, row)
+}
+
+fn activate(world: &mut World, vm: VmId) {
+    send(world, Command::Remote(RemoteCommand::Activate(vm))).unwrap();
+}
+
+fn delete(world: &mut World, vm: VmId) -> Result<(), Reason> {
+    let delete = VmCommand::Delete { vm, etag: None, operation: new_id(), now: false };
+    send(world, Command::Vm(delete)).map(drop).map_err(|it| it.reason)
+}
+
+fn change_spec(world: &mut World, vm: VmId, change: impl FnOnce(&mut VmSpec)) {
+    let mut spec = VmSpec::clone(&world.state.vms[&vm].spec);
+    change(&mut spec);
+    let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
+    send(world, Command::Vm(VmCommand::Update { vm, patch, etag: None })).unwrap();
+}
+
+#[test]
+fn ports_return_only_from_a_successor_with_the_same_firewalls() {
+    for has_new_firewall in [false, true] {
+        let (mut world, row) = stopped_at_target(on_network(), with_nic(to_cloud()));
+        send(&mut world, create_firewall("strict", "to:app=db 5432")).unwrap();
+        if has_new_firewall {
+            change_spec(&mut world, row.target, |spec| spec.labels = labels("app=db"));
+        }
+
+        activate(&mut world, row.source);
+
+        let ports = [row.source, row.target].map(|vm| world.state.vms[&vm].spec.publish.len());
+        assert_eq!(ports, if has_new_firewall { [0, 1] } else { [1, 0] });
+    }
+}
+
+#[test]
+fn schedule_of_the_successor_goes_to_the_activated_vm() {
+    let (mut world, row) = stopped_at_target(at_home(), to_cloud());
+    let schedule = Schedule::parse("sat 7-8", "", FIRST_WALL_MS).ok();
+    send(&mut world, Command::VmSchedule(VmScheduleCommand::Set { vm: row.target, schedule }))
+        .unwrap();
+
+    activate(&mut world, row.source);
+
+    let schedules = [row.source, row.target].map(|vm| world.state.vms[&vm].schedule.is_some());
+    assert_eq!(schedules, [true, false]);
+}
+
+#[test]
+fn successor_that_was_deleted_while_running_is_undeleted_as_stopped() {
+    use Capability::{Backup, MigrateLayers, Replicas, Undelete};
+
+    for is_released in [false, true] {
+        let mut migration = Migration::begin(rented(), to_own());
+        let row = migration.row().unwrap();
+        migration.finish();
+        let world = &mut migration.world;
+        set_opt_ins(world, 1, &[Backup, Replicas, MigrateLayers, Undelete]);
+        delete(world, row.target).unwrap();
+        let release = |world: &mut World| {
+            while let Some(report) =
+                world.state.instance_of(row.target).and_then(|it| next_report(&world.state, it))
+            {
+                send(world, report).unwrap();
+            }
+        };
+
+        if is_released {
+            release(world);
+        }
+        activate(world, row.source);
+        release(world);
+
+        assert_eq!(
+            world.state.deleted_vms[&row.target].vm.desired,
+            Desired::Stopped,
+            "{is_released}"
+        );
+    }
+}
+
+#[test]
+fn newer_disk_no_longer_expires_once_an_older_one_is_activated() {
+    let mut first = Migration::begin(at_home(), to_cloud());
+    let oldest = first.row().unwrap().source;
+    first.finish();
+    let (mut world, newer) = stopped_at_target(first.world, to_own());
+
+    activate(&mut world, oldest);
+    pass(&mut world, 2 * MINUTE_MS);
+    jump(&mut world, 0);
+    pass(&mut world, 10_000);
+
+    let row = &world.state.cloud_migrations[&newer.id];
+    assert_eq!((&row.step, row.heir), (&Step::Keep(newer.source, KEPT_FOR_EVER), Some(oldest)));
+    assert!(!world.state.vms[&newer.source].deleting);
+}
+
+#[test]
+fn protection_holds_for_the_last_copy() {
+    let mut world = at_home();
+    change_spec(&mut world, id(1), |spec| spec.deletion_protection = true);
+    let (mut world, row) = stopped_at_target(world, to_cloud());
+    assert_eq!(delete(&mut world.clone(), row.source), Ok(()));
+
+    change_spec(&mut world, row.target, |spec| spec.deletion_protection = false);
+    delete(&mut world, row.target).unwrap();
+
+    assert_eq!(delete(&mut world, row.source), Err(Reason::DeletionProtected));
 }
 
 #[test]
 fn image_without_bytes_boots_only_on_simulated_hosts() {
     for (driver, is_accepted) in [("simulator", true), ("libvirt", false)] {
         let mut world = rented();
-        let (image, origin) = (name("empty"), "test".into());
+        let image = name("empty");
+        let origin = "test".into();
         let create = ImageCommand::Create {
             image: id(3),
             name: image.clone(),
@@ -458,7 +586,6 @@ fn boot_loaders_need_protocol_7() {
 
 #[test]
 fn end_of_the_vm_cancels_its_migration_at_any_step() {
-    use novacron_domain::vm::SpecPatch;
     for (mut world, options) in
         [(at_home(), to_cloud()), (rented(), to_cloud()), (rented(), to_own())]
     {

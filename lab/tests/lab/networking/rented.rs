@@ -220,6 +220,7 @@ async fn guest_that_was_prepared_for_a_cloud_still_has_its_network_at_home() {
     lab.user.until(&lab.exec("systemctl -q is-active novacron-nic && echo $((6 * 7))"), "42\n");
     blocking::eventually(|| greeting(&cluster, 0));
     assert!(!lab.exec_text("ip address").contains("novacron0"));
+    blocking::until("db:5432 is not reached", || lab.reaches("db.default.internal", 5432));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -240,7 +241,8 @@ async fn guest_takes_its_nic_to_a_cloud_and_home() {
 
         assert_eq!(lab.get("web")["nicAddresses"], nic);
         blocking::eventually(|| greeting(&cluster, 0));
-        blocking::until("db:5432 is not reached", || lab.reaches("db", 5432));
+        // At home, this image's networkd ignores the search domain of DHCP.
+        blocking::until("db:5432 is not reached", || lab.reaches("db.default.internal", 5432));
         let holders = lab.exec_text(&format!("ip -brief address show to {address}"));
         assert!(holders.starts_with(device) && holders.lines().count() == 1, "{holders}");
     }

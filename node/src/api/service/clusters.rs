@@ -16,6 +16,7 @@ use domain::{
     host::Fencing,
     id::{Digest, NodeId, StoreId},
     node::{Join, Node, NodeCommand, NodeProblem, NodeProblemKind},
+    rejected::Rejected,
 };
 use proto::{
     convert, v1,
@@ -41,6 +42,10 @@ fn node<'a>(state: &'a State, text: &str) -> Option<&'a Node> {
         |id: NodeId| state.nodes.get(&id).map(|node| &**node),
         |name| state.node_named(&name).map(|node| &**node),
     )
+}
+
+fn node_id(state: &State, text: &str) -> Result<NodeId, Rejected> {
+    node(state, text).map(|node| node.id).ok_or_else(|| not_found("node", text))
 }
 
 fn saturating_u32(rows: usize) -> u32 {
@@ -107,6 +112,7 @@ fn show_node(state: &State, group: &Group, node: &Node) -> v1::Node {
         version: node.version.clone(),
         protocol_max: node.protocol_max,
         asleep: state.is_node_asleep(node.id),
+        far: convert::far::far(node),
         problems: state.problems_of(node).iter().map(show_problem).collect(),
         hosts_not_taken_up: node
             .refused_hosts
@@ -257,9 +263,25 @@ impl Clusters for Api {
         }
 
         self.change(request, |message, view, _| {
-            let row = node(view.full_state()?, &message.node);
-            let row = row.ok_or_else(|| not_found("node", &message.node))?;
-            Ok(Command::Node(NodeCommand::Remove { node: row.id }))
+            let node = node_id(view.full_state()?, &message.node)?;
+            Ok(Command::Node(NodeCommand::Remove { node }))
+        })
+        .await
+    }
+
+    async fn mark_node_far(&self, request: Request<v1::MarkNodeFarRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let node = node_id(view.full_state()?, &message.node)?;
+            let far = convert::far::read_far(&message.far.clone().unwrap_or_default())?;
+            Ok(Command::Node(NodeCommand::SetFar { node, far: Some(far) }))
+        })
+        .await
+    }
+
+    async fn mark_node_near(&self, request: Request<v1::MarkNodeNearRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let node = node_id(view.full_state()?, &message.node)?;
+            Ok(Command::Node(NodeCommand::SetFar { node, far: None }))
         })
         .await
     }
@@ -301,6 +323,12 @@ impl Clusters for Api {
         let key_sha256 = raft_store::identity::request_key_digest(&message.signing_request)
             .map_err(|error| invalid("signing_request", &error))?;
         let addresses = vec![message.peer_address.clone(), message.api_address.clone()];
+        let far = message
+            .far
+            .as_ref()
+            .map(convert::far::read_far)
+            .transpose()
+            .map_err(errors::rejected)?;
         let join = Join {
             secret_sha256: Digest::sha256(message.secret.as_bytes()),
             name,
@@ -309,6 +337,7 @@ impl Clusters for Api {
             store,
             key_sha256,
             protocol_max: message.protocol_max,
+            far,
         };
         let joined = self.store.join(join, &message.hosts).await?;
         let node_id: NodeId =

@@ -2,6 +2,7 @@
 //! comparing two states.
 
 mod cloud_migration;
+mod far;
 
 use std::collections::BTreeMap;
 
@@ -40,6 +41,11 @@ impl CallerView {
 
         if let Change::CloudMigration(row) = change {
             return self.migration_warnings(before, row);
+        }
+        if let Change::Node(Row::Put(new)) = change
+            && self.sees_row(&**new)
+        {
+            return far::lost_work(before, new);
         }
 
         let warning = if let Change::VmGroup(Row::Put(new)) = change {

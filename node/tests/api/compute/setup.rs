@@ -35,7 +35,7 @@ async fn a_failed_join_names_its_cause() {
             api_address: "127.0.0.1:2",
             hosts: vec![Name::new(host).unwrap()],
         };
-        join(&setup, token).await.map_err(|error| format!("{error:#}"))
+        join(&setup, token, None).await.map_err(|error| format!("{error:#}"))
     };
     let join_as = async |name: &str, token: &str| join_with("h9", name, token).await;
     let check = |result: Result<Name, String>, expected: &str| {

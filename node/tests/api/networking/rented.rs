@@ -169,7 +169,14 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
     check_holder("db-before-own");
 
     shell.ok("vm delete db db-before-own --now --yes");
-    shell.check(&[("vm activate db-before-cloud", 0, "no firewall selects its labels")]);
-    check_holder("db-before-cloud");
+    shell.check(&[
+        ("vm get db-before-cloud", 0, "the VM that replaced it is gone"),
+        (
+            "vm activate db-before-cloud",
+            0,
+            "does not get back external address front and port 5432",
+        ),
+    ]);
+    assert_eq!(nic_of(&shell, "db-before-cloud")[0], nic[0]);
     lab.cluster.stop().await;
 }

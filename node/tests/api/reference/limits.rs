@@ -322,6 +322,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("a host's lease", format_setting(Key::HostLeaseTtlMs)),
         ("absence that a node can announce", format_time(limit::ABSENCE_MS_MAX)),
         ("time until a host is fenced", format_setting(Key::FencingAfterMs)),
+        ("time until a far host is fenced", format_setting(Key::FarFencingAfterMs)),
         ("time for a sleeping host to wake", format_setting(Key::HostWakeMs)),
         ("VMs that fail over at once", format_setting(Key::FailoversParallel)),
         ("storage pools of a host", format_count(limit::HOST_POOLS_MAX)),

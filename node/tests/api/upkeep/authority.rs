@@ -150,7 +150,9 @@ async fn node_joins_during_a_rotation_once_the_others_use_the_new_ca() {
     };
     let join = async || {
         let token = json(&shell, "token create -o json")["token"].clone();
-        node_setup::join(&setup, token.as_str().unwrap()).await.map_err(|it| format!("{it:#}"))
+        node_setup::join(&setup, token.as_str().unwrap(), None)
+            .await
+            .map_err(|it| format!("{it:#}"))
     };
     shell.ok("cluster rotate-ca --async");
     let refusal = join().await.unwrap_err();

@@ -82,6 +82,7 @@ DHCP=yes
 
 [DHCPv4]
 UseMTU=yes
+UseDomains=yes
 ClientIdentifier=mac
 END
     # Unlike `enable`, this does not make the boot wait for NICs that another program manages.

@@ -1,7 +1,8 @@
 //! Migrations to and from clouds.
 
 use domain::{
-    cloud_migration::{CloudMigration, Options, Place, Step},
+    State,
+    cloud_migration::{CloudMigration, KEPT_FOR_EVER, Options, Place, Step},
     name::Name,
     rejected::Rejected,
     remote::Destination,
@@ -99,12 +100,10 @@ pub fn read_cloud_options(
 }
 
 /// Says why a VM of a cloud migration is passive.
-pub(super) fn passive_note(row: &CloudMigration, vm: &Vm) -> String {
+pub(super) fn passive_note(state: &State, row: &CloudMigration, vm: &Vm) -> String {
     let (name, operation) = (&row.name, row.id);
     match (&row.step, vm.id == row.source) {
-        (Step::Keep(_, until_ms), _) => {
-            format!("VM {name} has replaced it, and it is kept until {}", format_time(*until_ms))
-        }
+        (Step::Keep(_, until_ms), _) => kept_note(state, row, vm, *until_ms),
         (Step::Return(_), _) => format!(
             "operation {operation} has failed, and the source starts once the target is off"
         ),
@@ -112,5 +111,24 @@ pub(super) fn passive_note(row: &CloudMigration, vm: &Vm) -> String {
             format!("it starts again if VM {name} fails the check of operation {operation}")
         }
         (_, false) => format!("it gets the disk of VM {name} in operation {operation}"),
+    }
+}
+
+fn kept_note(state: &State, row: &CloudMigration, vm: &Vm, until_ms: u64) -> String {
+    let Some(successor) = state.successor(row).map(|it| &it.name) else {
+        return format!(
+            "the VM that replaced it is gone, so it is kept until you delete it; `novacron vm activate {}` returns to it",
+            vm.name
+        );
+    };
+
+    match until_ms {
+        KEPT_FOR_EVER => format!(
+            "VM {successor} has an older disk of its guest, so it is kept until you delete it"
+        ),
+        _ => format!(
+            "VM {successor} has replaced it, and it is kept until {}",
+            format_time(until_ms)
+        ),
     }
 }

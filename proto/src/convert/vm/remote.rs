@@ -79,7 +79,7 @@ pub(in crate::convert) fn read_remote_options(
 pub(super) fn passive_note(state: &State, vm: &Vm) -> Option<String> {
     let passive = vm.passive()?;
     if let Some(row) = state.cloud_migration_of(vm) {
-        return Some(super::cloud::passive_note(row, vm));
+        return Some(super::cloud::passive_note(state, row, vm));
     }
     let peer = &passive.peer;
     if let Some(wait) = state.wait_of(vm) {

@@ -71,7 +71,7 @@ export function HostPage({ names: [name = ""] }: PageProps) {
                 [text.projects.bridges, host.bridges?.join(", ")],
                 [t.pools, host.pools?.join(", ")],
                 [text.columns.labels, Object.keys(host.labels ?? {}).length > 0 && <Labels labels={host.labels} />],
-                [t.fencing, t.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t.fencing, host.far ? t.farFencing : (t.fencings[host.fencing ?? ""] ?? host.fencing)],
                 [t.ended, host.ended && (host.ended === "guard" ? t.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t.endedBy[host.ended])],
                 [text.power.reason, host.powerReason],
                 [t.can, host.capabilities?.join(", ")],

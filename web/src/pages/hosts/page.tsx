@@ -51,7 +51,7 @@ export const HOST_COLUMNS: Column<Host>[] = [
   { id: "disk", name: text.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => <AllocationBar host={row} share={disk(row)} of={text.overview.of(mib(row.usedDiskMib), mib(row.diskMib))} /> },
   { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`host:${name}`)}`}>{vms}</a> },
   { id: "node", name: t.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t.fencings[fencing ?? ""] ?? fencing },
+  { id: "fencing", name: t.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => (far ? t.far : (t.fencings[fencing ?? ""] ?? fencing)) },
   { id: "labels", name: c.labels, share: 2.4, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
 ];
 

@@ -85,6 +85,14 @@ export function Nodes() {
           {line}
         </p>
       ))}
+      {(clusterInfo?.nodes ?? []).map(
+        ({ name = "", far }) =>
+          far && (
+            <p key={name} class="hint">
+              {t.far(name, far.projects ?? [])}
+            </p>
+          ),
+      )}
       <Table name={text.settings.parts.nodes} columns={COLUMNS} rows={clusterInfo?.nodes ?? []} id={({ id = "" }) => id} order="name" />
       <Command line={novacron("cluster status")} />
       <p class="hint">

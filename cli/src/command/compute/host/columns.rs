@@ -67,8 +67,9 @@ fn status(row: &serde_json::Value) -> String {
 /// Returns the fencing method or, for a lost host, the evidence that its guests have ended.
 fn fencing(row: &serde_json::Value) -> String {
     match at(row, "ended") {
-        ended if ended.is_empty() || ended == "-" => at(row, "fencing"),
-        ended => format!("ended: {ended}"),
+        ended if !ended.is_empty() && ended != "-" => format!("ended: {ended}"),
+        _ if row["far"] == true => "none: far".to_owned(),
+        _ => at(row, "fencing"),
     }
 }
 

@@ -114,7 +114,8 @@ async fn estimate(
     flags: &MigrateFlags,
     cloud: Option<v1::CloudOptions>,
 ) -> Result<v1::MigrationEstimate, client::Error> {
-    let (project, vm) = (project.to_owned(), name.to_owned());
+    let project = project.to_owned();
+    let vm = name.to_owned();
     let request = v1::EstimateMigrationRequest { project, vm, host: flags.target(), cloud };
     call!(session, RemoteMigrationsClient, estimate_migration, request).await
 }
@@ -155,7 +156,8 @@ pub(super) async fn explain(
             firmware => format!("The guest needs a boot loader for {firmware} there."),
         });
     }
-    let (project, vm) = (project.to_owned(), name.to_owned());
+    let project = project.to_owned();
+    let vm = name.to_owned();
     let (command, stdin) = (vec!["sh".to_owned()], estimate.check_script.into());
     let request = v1::RunGuestCommandRequest { project, vm, command, stdin, ..Default::default() };
     match call!(session, GuestsClient, run_guest_command, request).await {

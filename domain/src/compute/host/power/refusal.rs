@@ -28,6 +28,7 @@ impl State {
         }
         let reason = match power.wakeability {
             _ if host.zone().is_some() => "it is a zone of a provider",
+            _ if self.is_far(host.node) => "it is far",
             _ if host.is_waking() => "it is being woken",
             _ if host.is_asleep() => "it is asleep",
             _ if !host.is_reachable() => "it is lost",
@@ -83,7 +84,7 @@ impl State {
 
     fn only_image_on(&self, host: &Host) -> Option<&Name> {
         let mut held = self.images.values().filter(|image| image.holders.contains(&host.node));
-        Some(&held.find(|image| !image.holders.iter().any(|node| self.stays_awake(*node)))?.name)
+        Some(&held.find(|image| !image.holders.iter().any(|node| self.is_dependable(*node)))?.name)
     }
 
     /// Names data that only this host has, and that does not leave with its VMs.

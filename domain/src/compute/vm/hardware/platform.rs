@@ -11,6 +11,7 @@ use super::{HardwareVersion, Os};
 use crate::{
     State,
     host::{Capability, Host},
+    name::Name,
     vm::{CPU_BASELINE, Vm, VmSpec, label_refusal},
 };
 
@@ -75,7 +76,8 @@ impl State {
     #[must_use]
     pub fn baseline_loss<'a>(&'a self, host: &'a Host) -> Vec<&'a String> {
         let own = host.cpus();
-        let others = self.hosts.values().filter(|it| it.id != host.id).map(|it| it.cpus());
+        let others = self.hosts.values().filter(|it| it.id != host.id && self.is_at_site(it));
+        let others = others.map(|it| it.cpus());
         let mut others = others.filter(|it| own.vendor().is_some() && it.vendor() == own.vendor());
         let Some(first) = others.next() else { return Vec::new() };
         let others: Vec<_> = others.collect();
@@ -87,7 +89,7 @@ impl State {
 
     /// Chooses the platform of a guest that starts on `host` now.
     #[must_use]
-    pub fn platform(&self, spec: &VmSpec, host: &Host) -> Platform {
+    pub fn platform(&self, project: &Name, spec: &VmSpec, host: &Host) -> Platform {
         if !spec.needs_new_hardware() {
             return Platform::default();
         }
@@ -97,6 +99,7 @@ impl State {
                 && other.supports(Capability::Hardware)
                 && spec.pool.as_ref().is_none_or(|pool| other.pools().contains_key(pool))
                 && label_refusal(&spec.placement, other).is_none()
+                && self.far_of(other).is_none_or(|far| far.projects.contains(project))
         };
         let own = host.cpus();
         let mut others: Vec<_> =
@@ -128,7 +131,7 @@ pub(crate) fn pin_machine_type(state: &State, vm: &Vm, spec: &mut VmSpec) {
     if spec.os == Os::Windows
         && let Some(host) = state.host_of(vm)
     {
-        spec.machine_type = state.platform(spec, host).machine_type;
+        spec.machine_type = state.platform(&vm.project, spec, host).machine_type;
     }
 }
 

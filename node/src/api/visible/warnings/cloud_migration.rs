@@ -2,7 +2,7 @@
 
 use domain::{
     State,
-    cloud_migration::{CloudMigration, Step},
+    cloud_migration::{CloudMigration, KEPT_FOR_EVER, Step},
     id::OperationId,
     rental::format_per_hour,
     table::Row,
@@ -20,39 +20,71 @@ impl CallerView {
         row: &Row<CloudMigration>,
     ) -> Vec<v1::Warning> {
         let warnings = match row {
-            Row::Put(new) if !before.cloud_migrations.contains_key(&new.id) => {
-                self.vm_by_id(new.source).map(|vm| [left_networks(vm, new), raised_limit(vm, new)])
-            }
-            Row::Put(_) => None,
-            Row::Delete(id) => self.activation(before, *id),
+            Row::Put(new) => match before.cloud_migrations.get(&new.id) {
+                Some(old) => vec![self.kept_for_ever(old, new)],
+                None => self.beginning(new),
+            },
+            Row::Delete(id) => self.activation(before, *id).unwrap_or_default(),
         };
-        warnings.into_iter().flatten().flatten().collect()
+        warnings.into_iter().flatten().collect()
     }
 
-    /// The NIC returns to an activated VM, but the name and the successor's labels do not.
-    fn activation(&self, before: &State, id: OperationId) -> Option<[Option<v1::Warning>; 2]> {
-        let row = before.cloud_migrations.get(&id).filter(|row| row.nic.is_some())?;
+    fn beginning(&self, row: &CloudMigration) -> Vec<Option<v1::Warning>> {
+        let Some(vm) = self.vm_by_id(row.source) else { return Vec::new() };
+        vec![left_networks(vm, row), raised_limit(vm, row)]
+    }
+
+    fn kept_for_ever(&self, old: &CloudMigration, new: &CloudMigration) -> Option<v1::Warning> {
+        let Step::Keep(kept, KEPT_FOR_EVER) = new.step else { return None };
+        let vm = self.vm_by_id(kept).filter(|_| old.step != new.step)?;
+
+        let is_rented = self.state().host_of(vm).is_some_and(|host| host.zone().is_some());
+        let fate = if is_rented { "kept and billed" } else { "kept" };
+        let message = format!(
+            "VM {} has a newer disk of the guest, so it is {fate} until you delete it",
+            vm.name
+        );
+        Some(about(vm, "kept_disks", message))
+    }
+
+    /// The schedule and the NIC return to an activated VM, but the name and the successor's labels do not.
+    fn activation(&self, before: &State, id: OperationId) -> Option<Vec<Option<v1::Warning>>> {
+        let row = before.cloud_migrations.get(&id)?;
         let Step::Keep(kept, _) = row.step else { return None };
         let vm = self.vm_by_id(kept).filter(|vm| vm.passive().is_none())?;
 
+        let scheduled =
+            format!("VM {} takes over the schedule of its successor, which may start it", vm.name);
+        let scheduled = vm.schedule.as_ref().map(|_| about(vm, "schedule", scheduled));
         let after = self.state();
-        let (name, project, option) = (&row.name, &vm.project, project_option(vm));
-        let rename = format!("`novacron vm rename {} {name}{option}`", vm.name);
-        let remedy = match after.vm_named(project, name) {
-            Some(_) => format!("rename or delete VM {name}, and run {rename}"),
-            None => format!("run {rename}"),
-        };
-        let nameless =
-            format!("{name}.{project}.internal does not lead to VM {}; {remedy}", vm.name);
-
-        let is_reached = !vm.spec.publish.is_empty() || after.external_address_of(vm.id).is_some();
-        let is_open = is_reached && after.firewalls_of(vm).next().is_none();
-        let open = format!(
-            "VM {} has ways in from outside again, and no firewall selects its labels",
-            vm.name
-        );
-        Some([Some(about(vm, "network", nameless)), is_open.then(|| about(vm, "network", open))])
+        Some(vec![scheduled, lost_name(after, vm, row), lost_ways_in(after, vm, row)])
     }
+}
+
+fn lost_name(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+    row.nic.as_ref()?;
+    let name = &row.name;
+
+    let rename = format!("`novacron vm rename {} {name}{}`", vm.name, project_option(vm));
+    let remedy = match state.vm_named(&vm.project, name) {
+        Some(_) => format!("rename or delete VM {name}, and run {rename}"),
+        None => format!("run {rename}"),
+    };
+    let message =
+        format!("{name}.{}.internal does not lead to VM {}; {remedy}", vm.project, vm.name);
+    Some(about(vm, "network", message))
+}
+
+fn lost_ways_in(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+    let present = state.movable_nic(vm)?.ways_in();
+    let lost: Vec<_> = row.nic.as_ref()?.ways_in().difference(&present).cloned().collect();
+
+    let message = format!(
+        "VM {} does not get back {}; check its firewalls, and then open what it needs",
+        vm.name,
+        lost.join(" and ")
+    );
+    (!lost.is_empty()).then(|| about(vm, "network", message))
 }
 
 fn left_networks(vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {

@@ -50,6 +50,12 @@ pub fn table(plan: &HostNetwork, number: NetworkNumber, namespace: &Namespace) -
     for peer in plan.peers.keys() {
         table.add("peers", format!("{} : {peer}", tunnel_mac(*peer)));
     }
+    if let Some(site) = &plan.site {
+        site.prefixes
+            .iter()
+            .for_each(|prefix| table.add("site", format!("{prefix} : {}", site.gate)));
+        site.except.iter().for_each(|prefix| table.add("own_subnets", prefix));
+    }
     for address in plan.host_addresses.iter().filter(|address| address.is_ipv4()) {
         table.add("hosts", address);
     }

@@ -10,7 +10,7 @@ use domain::{
     name::Name,
     network::{
         Allow, ExternalAddress, HostNetwork, LocalNic, Move, NameRecord, Namespace, Peer, Prefix,
-        PublishedPort, SHARED, Via,
+        PublishedPort, SHARED, SiteRoute, Via,
     },
     vm::Mac,
 };
@@ -52,6 +52,8 @@ pub struct Model {
     pub published: BTreeSet<PublishedPort>,
     /// The guest to which an allowed prefix leads, if several have it.
     pub holders: BTreeMap<Prefix, String>,
+    /// The far hosts.
+    pub far: BTreeMap<u16, SiteRoute>,
 }
 
 /// Returns 10.202.0.0/16 and fd00:202::/64, or the same with 203 for [`BLUE`].
@@ -128,6 +130,7 @@ impl Model {
             draining: BTreeSet::new(),
             rented: BTreeMap::new(),
             external: external.collect(),
+            site: self.far.get(&host).cloned().map(Box::new),
         }
     }
 

@@ -2,12 +2,12 @@
 
 use std::net::UdpSocket;
 
-use domain::network::{Allow, Prefix, Protocol, PublishedPort};
+use domain::network::{Allow, Prefix, Protocol, PublishedPort, SiteRoute};
 use eventually::{LIMIT, blocking::until};
 
 use crate::{
     lab::Lab,
-    machine::{OUTSIDE, client, isolated, sh, within},
+    machine::{OUTSIDE, client, isolated, plug, sh, within},
     model::{BLUE, RED},
     probe::{Connection, check},
 };
@@ -165,6 +165,45 @@ fn connections_survive_migrations() {
             }
         }
         check(&lab, "no mail db 80\n10.77.0.1 db outside@10.77.0.200 80");
+    });
+}
+
+#[test]
+fn guest_of_a_far_host_reaches_the_site_through_its_gate() {
+    isolated(|| {
+        let mut lab = start(3);
+        plug("beside", "10.77.0.201");
+        let [prefixes, except] =
+            ["10.0.0.0/8", "10.77.0.201/32"].map(|it| [it.parse().unwrap()].into());
+        lab.model.far.insert(2, SiteRoute { gate: 1, prefixes, except });
+        lab.apply();
+        // The machine outside has no way back to the far host.
+        sh("outside", "ip route add unreachable 10.77.0.2");
+
+        check(
+            &lab,
+            "10.77.0.1 db outside@10.77.0.200 80
+            10.77.0.1 db outside@10.77.0.200 53/udp
+            yes db outside@10.77.0.200 icmp
+            10.77.0.2 db beside@10.77.0.201 80
+            yes db web 80
+            no db h1@10.77.0.1 22
+            yes shop db@10.77.0.1 8080:80
+            10.77.0.200 outside db@10.77.0.1 8080:80",
+        );
+
+        // Each connection keeps its gate, also when its guest migrates home and back.
+        let open = || Connection::open("db", "outside@10.77.0.200", 80, 80);
+        let mut connections = vec![open()];
+        lab.model.far.get_mut(&2).unwrap().gate = 3;
+        lab.apply();
+        for target in [3, 2, 1, 2] {
+            connections.push(open());
+            lab.migrate("db", target);
+            for (number, connection) in connections.iter_mut().enumerate() {
+                connection.exchange(number % 2 == 0, &format!("connection {number} on h{target}"));
+            }
+        }
     });
 }
 
