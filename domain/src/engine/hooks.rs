@@ -100,6 +100,11 @@ pub(crate) fn stores_of<'a>(state: &'a State, vm: &'a Vm) -> impl Iterator<Item 
     restore.chain(state.backup_policy_of(vm).and_then(|policy| policy.rules.store.as_ref()))
 }
 
+/// Precedes a change of a VM's end, and may refuse it.
+pub(crate) fn changing_end(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
+    crate::cloud_migration::share_end(draft, vm)
+}
+
 /// Whether a passive VM is all that is left of its guest.
 pub(crate) fn is_last_copy(state: &State, vm: &Vm) -> bool {
     crate::cloud_migration::is_last_copy(state, vm)

@@ -14,7 +14,7 @@ mod command;
 mod finish;
 mod steps;
 
-pub(crate) use activate::{activate, is_last_copy};
+pub(crate) use activate::{activate, is_last_copy, share_end};
 pub use begin::Estimate;
 pub use command::{CloudCommand, CloudReport};
 pub(crate) use finish::hold_all;

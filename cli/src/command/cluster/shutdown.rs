@@ -201,9 +201,13 @@ impl Progress {
             }
             None => String::new(),
         };
-        let text = "all guests have ended; they start again when the machines have rebooted, or after `novacron cluster start`";
+        let has_far_nodes = cluster.nodes.iter().any(|node| node.far.is_some());
+        let place = if has_far_nodes { " at the site" } else { "" };
+        let text = format!(
+            "all guests{place} have ended; they start again when the machines have rebooted, or after `novacron cluster start`"
+        );
         let result = match problems.is_empty() {
-            true => session.report(text, operation),
+            true => session.report(&text, operation),
             false => {
                 Err(Exit::Stuck(format!("the cluster is shut down, but {}", plain(&problems)))
                     .into())

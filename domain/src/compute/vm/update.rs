@@ -71,6 +71,7 @@ pub(super) fn update(
     rate_limits::check_change(draft.state(), &vm, &old)?;
     if has_new_end {
         vm.expiry_on_hold = false;
+        crate::hooks::changing_end(draft, &vm)?;
         check_new_end(draft.state(), &vm, change.next_start || change.reconfigure)?;
     }
     project::check_vm_quota(draft.state(), &vm)?;

@@ -1,20 +1,22 @@
-//! The return to a VM that a cloud migration has left behind.
+//! The return to a VM that a cloud migration has left behind, and what keeps that way open.
 
 use std::sync::Arc;
 
 use super::{
     CloudMigration, KEPT_FOR_EVER, Role, Step,
     finish::{edit, is_active, is_off, return_to_source, set_role},
+    steps::set_desired,
 };
 use crate::{
     Draft, Feature, State,
     conflicts::Act,
+    cost,
     deleted_vm::DeletedVm,
     id::VmId,
     network::{self, MovableNic},
     rejected::{Reason, Rejected},
     remote,
-    vm::{Desired, DiskOrigin, Vm},
+    vm::{Desired, DiskOrigin, Vm, VmSpec},
 };
 
 /// Makes a retired VM an ordinary one again, or ends a return whose target is unreachable.
@@ -34,8 +36,9 @@ pub(crate) fn activate(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
 
     state.ensure_allowed(vm, Act::Activate)?;
     let is_reachable = |it: &Vm| state.instance_of(it.id).is_none_or(|it| state.is_reachable(it));
-    if let Some(running) =
-        possible_successor(state, &row).filter(|it| !is_off(state, it) && is_reachable(it))
+    if let Some(running) = possible_successors(state, &row)
+        .into_iter()
+        .find(|it| !is_off(state, it) && is_reachable(it))
     {
         let message =
             format!("VM {} has replaced VM {}; stop or delete it first", running.name, vm.name);
@@ -58,7 +61,8 @@ pub(crate) fn activate(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
         edit(draft, vm.id, |draft, vm| remote::make_active(draft, &vm));
         set_role(draft, &row, vm.id, None);
         if draft.state().has(Feature::RecordedSuccessors) {
-            take_over_starts(draft, &row, successor, vm.id);
+            edit(draft, vm.id, |draft, vm| without_past_end(draft, vm));
+            hold_successors(draft, &row, vm.id);
             become_heir(draft, &row, vm.id);
         }
     });
@@ -72,11 +76,15 @@ pub(crate) fn is_last_copy(state: &State, vm: &Vm) -> bool {
         && state.cloud_migration_of(vm).is_some_and(|row| state.successor(row).is_none())
 }
 
-/// Like [`State::successor`], or else a VM that may be it: a further migration under protocol 7 has recorded no heir.
-fn possible_successor<'a>(state: &'a State, row: &CloudMigration) -> Option<&'a Arc<Vm>> {
+/// The VMs that may have the guest. A further migration under protocol 7 has recorded no heir, so the name counts too.
+fn possible_successors<'a>(state: &'a State, row: &CloudMigration) -> Vec<&'a Arc<Vm>> {
     let named = state.vm_named(&row.project, &row.name).filter(is_active);
     let migrated = named.filter(|vm| vm.disk_origin() == DiskOrigin::Restored);
-    state.successor(row).or(migrated)
+
+    // After an earlier activation, several of them are ordinary VMs.
+    let earlier = row.lineage().filter(|_| state.has(Feature::RecordedSuccessors));
+    let earlier = earlier.filter_map(|id| state.vms.get(&id)).filter(is_active);
+    state.successor(row).or(migrated).into_iter().chain(earlier).collect()
 }
 
 /// The NIC that the VM gets back. Its ways in return only if they are still open, and as well protected as now.
@@ -88,33 +96,54 @@ fn returning_nic(state: &State, row: &CloudMigration, vm: &Vm) -> Option<Movable
     Some(if is_as_safe { nic } else { nic.without_ways_in() })
 }
 
-/// Keeps the successor from starting the guest a second time, by its schedule or by an undelete. The schedule goes to the
-/// activated VM.
-fn take_over_starts(
-    draft: &mut Draft,
-    row: &CloudMigration,
-    successor: Option<VmId>,
-    activated: VmId,
-) {
-    let is_replaced = |vm: &&Arc<Vm>| Some(vm.id) == successor || vm.deleting && !vm.is_passive();
-    let silenced = |vm: &Vm| {
-        let desired = if vm.deleting { Desired::Stopped } else { vm.desired };
-        Vm { desired, schedule: None, ..vm.clone() }
-    };
-
-    let mut schedule = None;
-    for id in row.lineage() {
+/// Keeps the guest's later VMs from starting it a second time: by a schedule, by an undelete, or when their host returns.
+fn hold_successors(draft: &mut Draft, row: &CloudMigration, activated: VmId) {
+    for id in row.lineage().filter(|id| *id != activated) {
         let state = draft.state();
-        if let Some(vm) = state.vms.get(&id).filter(is_replaced).cloned() {
-            schedule = schedule.or_else(|| vm.schedule.clone());
-            draft.put(silenced(&vm));
+
+        if let Some(vm) = state.vms.get(&id).filter(|vm| !vm.is_passive()).cloned() {
+            draft.put(Vm { schedule: None, ..Vm::clone(&vm) });
+            if matches!(vm.desired, Desired::Running | Desired::Paused) {
+                set_desired(draft, id, Desired::Stopped);
+            }
         } else if let Some(deleted) = state.deleted_vms.get(&id).cloned() {
-            schedule = schedule.or_else(|| deleted.vm.schedule.clone());
-            draft.put(DeletedVm { vm: silenced(&deleted.vm).into(), ..DeletedVm::clone(&deleted) });
+            let vm = Vm { desired: Desired::Stopped, schedule: None, ..Vm::clone(&deleted.vm) };
+            draft.put(DeletedVm { vm: vm.into(), ..DeletedVm::clone(&deleted) });
         }
     }
+}
 
-    edit(draft, activated, |_, vm| Vm { schedule, ..vm });
+/// Drops an end that has passed, which would delete the VM at once.
+fn without_past_end(draft: &Draft, vm: Vm) -> Vm {
+    let until_wall_ms = vm.spec.until_wall_ms.filter(|end| *end > draft.wall_ms());
+    Vm { spec: Arc::new(VmSpec { until_wall_ms, ..VmSpec::clone(&vm.spec) }), ..vm }
+}
+
+/// Gives a VM's later end to the VMs that its migrations have left behind, so that the old end deletes none of them.
+pub(crate) fn share_end(draft: &mut Draft, successor: &Vm) -> Result<(), Rejected> {
+    let state = draft.state();
+    let until_wall_ms = successor.spec.until_wall_ms;
+    let ends_earlier = |vm: &&Arc<Vm>| {
+        vm.spec.until_wall_ms.is_some_and(|end| until_wall_ms.is_none_or(|later| later > end))
+    };
+
+    let rows = state.cloud_migrations.values().filter(|_| state.has(Feature::RecordedSuccessors));
+    let kept = rows.filter_map(|row| {
+        let Step::Keep(kept, _) = row.step else { return None };
+        state.successor(row).filter(|it| it.id == successor.id).and(state.vms.get(&kept))
+    });
+    let kept: Vec<_> = kept.filter(ends_earlier).cloned().collect();
+
+    for old in kept {
+        let spec = Arc::new(VmSpec { until_wall_ms, ..VmSpec::clone(&old.spec) });
+        let vm = Vm { spec, ..Vm::clone(&old) };
+        let state = draft.state();
+        if let Some(rental) = state.instance_of(vm.id).and_then(|it| it.rental.as_ref()) {
+            cost::check_extension(state, &vm, rental)?;
+        }
+        draft.put(vm);
+    }
+    Ok(())
 }
 
 /// Makes the activated VM the successor of the guest's other kept VMs. Those with a newer disk no longer expire.

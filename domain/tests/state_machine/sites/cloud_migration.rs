@@ -371,7 +371,7 @@ fn ports_return_only_from_a_successor_with_the_same_firewalls() {
 }
 
 #[test]
-fn schedule_of_the_successor_goes_to_the_activated_vm() {
+fn activation_ends_the_schedule_of_the_successor() {
     let (mut world, row) = stopped_at_target(at_home(), to_cloud());
     let schedule = Schedule::parse("sat 7-8", "", FIRST_WALL_MS).ok();
     send(&mut world, Command::VmSchedule(VmScheduleCommand::Set { vm: row.target, schedule }))
@@ -380,7 +380,7 @@ fn schedule_of_the_successor_goes_to_the_activated_vm() {
     activate(&mut world, row.source);
 
     let schedules = [row.source, row.target].map(|vm| world.state.vms[&vm].schedule.is_some());
-    assert_eq!(schedules, [true, false]);
+    assert_eq!(schedules, [false, false]);
 }
 
 #[test]
@@ -431,6 +431,53 @@ fn newer_disk_no_longer_expires_once_an_older_one_is_activated() {
     let row = &world.state.cloud_migrations[&newer.id];
     assert_eq!((&row.step, row.heir), (&Step::Keep(newer.source, KEPT_FOR_EVER), Some(oldest)));
     assert!(!world.state.vms[&newer.source].deleting);
+}
+
+#[test]
+fn unreachable_successor_does_not_start_again() {
+    let mut migration = Migration::begin(rented(), to_own());
+    let row = migration.row().unwrap();
+    migration.finish();
+    migration.world.tick(30_000);
+
+    activate(&mut migration.world, row.source);
+
+    assert_eq!(migration.world.state.vms[&row.target].desired, Desired::Stopped);
+}
+
+#[test]
+fn second_activation_is_refused_while_any_later_vm_runs() {
+    let mut first = Migration::begin(at_home(), to_cloud());
+    let oldest = first.row().unwrap().source;
+    first.finish();
+    let (mut world, newer) = stopped_at_target(first.world, to_own());
+    activate(&mut world, oldest);
+    send(&mut world, Command::Vm(VmCommand::Start { vm: newer.target, operation: new_id() }))
+        .unwrap();
+    run_hosts(&mut world);
+
+    let activated = send(&mut world, Command::Remote(RemoteCommand::Activate(newer.source)));
+
+    assert!(activated.unwrap_err().message.contains("VM vm1 has replaced"));
+}
+
+#[test]
+fn old_end_deletes_no_kept_vm() {
+    for is_removed in [false, true] {
+        let mut world = at_home();
+        let end = world.state.last_wall_ms + HOUR_MS;
+        change_spec(&mut world, id(1), |spec| spec.until_wall_ms = Some(end));
+        let (mut world, row) = stopped_at_target(world, Options { keep_s: 86_400, ..to_cloud() });
+
+        if is_removed {
+            change_spec(&mut world, row.target, |spec| spec.until_wall_ms = None);
+        } else {
+            pass(&mut world, HOUR_MS);
+            activate(&mut world, row.source);
+        }
+
+        assert_eq!(world.state.vms[&row.source].spec.until_wall_ms, None, "{is_removed}");
+    }
 }
 
 #[test]

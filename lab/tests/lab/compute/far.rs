@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use eventually::blocking;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, status};
 
 use crate::{
@@ -84,4 +85,40 @@ async fn bad_line_ends_no_guest_beside_three_near_nodes() {
     if can_run("far nodes") {
         check(3).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vm_goes_to_a_far_host_only_with_its_store() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
+    let cluster = start(ClusterOptions { nodes: 2, ..options(Hosts::Simulated) }).await;
+    let directory = tempfile::tempdir().unwrap();
+    let [password, store, hidden] =
+        ["password", "store", "hidden"].map(|it| directory.path().join(it));
+    std::fs::write(&password, "only-for-this-test").unwrap();
+    let access = format!("{} --password-file {}", store.display(), password.display());
+    for line in [
+        "secret init",
+        &format!("store create nas {access} --no-cluster-backups"),
+        "image create none",
+        "vm create db --image none --memory 64 --host h1",
+        "vm update db --no-host",
+        "backup-policy set all --store nas",
+        "backup create db",
+    ] {
+        run(&cluster, line);
+    }
+    let migrate =
+        || cluster.novacron(0, &["vm", "migrate", "db", "--to", "h2"]).map_err(|it| it.to_string());
+
+    std::fs::rename(&store, &hidden).unwrap();
+    run(&cluster, "cluster mark-far n2 --for default");
+    blocking::until("the node does not try the store", || {
+        cluster.log(1).contains("cannot open a store")
+    });
+    assert!(migrate().unwrap_err().contains("far, and unable to open store nas"));
+
+    std::fs::rename(&hidden, &store).unwrap();
+    blocking::eventually(migrate);
 }

@@ -270,7 +270,7 @@ fn burst(lab: &mut Lab) {
     lab.step("the cloud's firewall opens");
     lab.cloud.is_port_open.store(true, Ordering::Relaxed);
     // An emulated boot can take longer than one wait.
-    for stage in ["running 'init'", "login:", "novacron-nic:"] {
+    for stage in ["running 'init-local'", "running 'init'", "login:", "novacron-nic:"] {
         lab.user.until(&format!("novacron vm logs {}", lab.web), stage);
     }
     lab.user.until(&lab.exec("cat /greeting"), "grüß Gott");

@@ -1,7 +1,5 @@
 //! Far nodes. Node `n3` drives `host-0003`. Each row is a command, its exit code and a part of its output.
 
-use std::time::Duration;
-
 use eventually::until;
 use serde_json::Value;
 
@@ -48,7 +46,8 @@ async fn far_node_loses_its_vote_and_gets_vms_last() {
         ("host cordon host-0001", 0, ""),
         ("host cordon host-0002", 0, ""),
         (&format!("vm create d {CREATE} --project shop"), 0, ""),
-        (&format!("vm create e {CREATE}"), 3, "1 far, and not for project default"),
+        (&format!("vm create e {CREATE} --async"), 0, ""),
+        ("vm why e", 0, "far, and not for project default"),
         ("cluster mark-far n3 --for default", 1, "and has VM shop/"),
         ("cluster mark-near n3", 0, ""),
     ]);
@@ -56,42 +55,5 @@ async fn far_node_loses_its_vote_and_gets_vms_last() {
 
     lab.await_voters(3).await;
     until("the guard has no deadline", async || fencing(&shell) == "guard").await;
-    lab.cluster.stop().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn vm_goes_to_a_far_host_only_with_its_store() {
-    let lab = Lab::start(2, 2, 0).await;
-    lab.create_image("tiny").await;
-    let shell = Shell::new(&lab);
-    shell.write("password", "only-for-this-test");
-    let store = shell.path("store");
-    let hidden = shell.path("hidden");
-    let create = format!(
-        "store create nas {} --password-file password --no-cluster-backups",
-        store.display()
-    );
-    shell.check(&[
-        ("secret init", 0, ""),
-        (&create, 0, ""),
-        ("backup-policy set gold --store nas -l tier=gold", 0, ""),
-        (&format!("vm create db {CREATE} --label tier=gold --host host-0001"), 0, ""),
-        ("vm update db --no-host", 0, ""),
-    ]);
-
-    std::fs::rename(&store, &hidden).unwrap();
-    shell.check(&[
-        ("cluster mark-far n2 --for default", 0, ""),
-        ("vm migrate db --to host-0002", 1, "far, and unable to open store nas"),
-    ]);
-
-    // A node tries a store again when it becomes far.
-    shell.ok("cluster mark-near n2");
-    std::fs::rename(&hidden, &store).unwrap();
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    shell.ok("cluster mark-far n2 --for default");
-    let stores = || json(&shell, "cluster status")["nodes"][1]["far"]["stores"].clone();
-    until("the node does not open the store", async || stores()[0] == "nas").await;
-    shell.ok("vm migrate db --to host-0002");
     lab.cluster.stop().await;
 }

@@ -171,11 +171,7 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
     shell.ok("vm delete db db-before-own --now --yes");
     shell.check(&[
         ("vm get db-before-cloud", 0, "the VM that replaced it is gone"),
-        (
-            "vm activate db-before-cloud",
-            0,
-            "does not get back external address front and port 5432",
-        ),
+        ("vm activate db-before-cloud", 0, "does not get external address front and port 5432"),
     ]);
     assert_eq!(nic_of(&shell, "db-before-cloud")[0], nic[0]);
     lab.cluster.stop().await;

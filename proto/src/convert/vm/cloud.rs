@@ -115,20 +115,21 @@ pub(super) fn passive_note(state: &State, row: &CloudMigration, vm: &Vm) -> Stri
 }
 
 fn kept_note(state: &State, row: &CloudMigration, vm: &Vm, until_ms: u64) -> String {
-    let Some(successor) = state.successor(row).map(|it| &it.name) else {
-        return format!(
-            "the VM that replaced it is gone, so it is kept until you delete it; `novacron vm activate {}` returns to it",
-            vm.name
-        );
+    let successor = state.successor(row);
+    let cause = match successor {
+        Some(_) if until_ms == KEPT_FOR_EVER => {
+            "an older disk of its guest was activated".to_owned()
+        }
+        Some(successor) => format!("VM {} has replaced it", successor.name),
+        None => "the VM that replaced it is gone".to_owned(),
     };
 
-    match until_ms {
-        KEPT_FOR_EVER => format!(
-            "VM {successor} has an older disk of its guest, so it is kept until you delete it"
-        ),
-        _ => format!(
-            "VM {successor} has replaced it, and it is kept until {}",
-            format_time(until_ms)
-        ),
-    }
+    // A rented machine also ends with its VM's own end.
+    let own_end = vm.expires_wall_ms().filter(|_| vm.spec.rent.is_some());
+    let expiry = successor.and(Some(until_ms)).filter(|ms| *ms != KEPT_FOR_EVER);
+    let end = own_end.into_iter().chain(expiry).min();
+    format!(
+        "{cause}, and it is kept until {}",
+        end.map_or_else(|| "you delete it".to_owned(), format_time)
+    )
 }

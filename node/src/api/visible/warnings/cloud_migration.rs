@@ -1,5 +1,7 @@
 //! Warnings about the beginning of a migration to or from a cloud, and about the return to the VM that it has left behind.
 
+use std::collections::BTreeSet;
+
 use domain::{
     State,
     cloud_migration::{CloudMigration, KEPT_FOR_EVER, Step},
@@ -8,7 +10,7 @@ use domain::{
     table::Row,
     vm::Vm,
 };
-use proto::v1;
+use proto::{convert::format_time, v1};
 
 use super::{about, project_option};
 use crate::api::visible::CallerView;
@@ -47,18 +49,53 @@ impl CallerView {
         Some(about(vm, "kept_disks", message))
     }
 
-    /// The schedule and the NIC return to an activated VM, but the name and the successor's labels do not.
+    /// The NIC returns to an activated VM, but the name and what the successor has got since do not.
     fn activation(&self, before: &State, id: OperationId) -> Option<Vec<Option<v1::Warning>>> {
         let row = before.cloud_migrations.get(&id)?;
         let Step::Keep(kept, _) = row.step else { return None };
         let vm = self.vm_by_id(kept).filter(|vm| vm.passive().is_none())?;
-
-        let scheduled =
-            format!("VM {} takes over the schedule of its successor, which may start it", vm.name);
-        let scheduled = vm.schedule.as_ref().map(|_| about(vm, "schedule", scheduled));
         let after = self.state();
-        Some(vec![scheduled, lost_name(after, vm, row), lost_ways_in(after, vm, row)])
+        let successor = before.successor(row).map(|it| &**it);
+
+        let end = vm.expires_wall_ms().map(format_time);
+        let end = end.map(|end| about(vm, "expiry", format!("VM {} is deleted at {end}", vm.name)));
+        let nics = row.nic.as_deref().cloned().into_iter();
+        let nics = nics
+            .chain(successor.filter(|_| row.nic.is_some()).and_then(|it| before.movable_nic(it)));
+        let ways_in = nics.flat_map(|nic| nic.ways_in()).collect();
+
+        let mut warnings = vec![lost_name(after, vm, row), lost_ways_in(after, vm, &ways_in), end];
+        warnings.extend(successor.into_iter().flat_map(|it| left_with_successor(before, it, vm)));
+        Some(warnings)
     }
+}
+
+/// Says what stays with the successor, or ends there. `state` is that before the activation.
+fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Warning>; 5] {
+    let name = &successor.name;
+    let activated = &vm.name;
+    let instance = state.instance_of(successor.id);
+
+    let may_run = instance.is_some_and(|it| !state.is_reachable(it) && it.phase.is_in_memory());
+    let is_billed = instance.is_some_and(|it| it.rental.is_some());
+    let is_exposed = successor.spec.deletion_protection && !vm.spec.deletion_protection;
+    let has_other_labels = successor.spec.labels != vm.spec.labels;
+    let schedule = successor.schedule.as_ref().map(|it| &it.schedule);
+
+    let warn = |applies: bool, what, message| applies.then(|| about(vm, what, message));
+    [
+        warn(may_run, "unprotected", format!(
+            "VM {name} is unreachable and may still run; it is stopped once it is back. Check that it is off before you start VM {activated}"
+        )),
+        warn(is_billed, "kept_disks", format!("VM {name} keeps its rented machine, which is billed until you delete it")),
+        warn(is_exposed, "unprotected", format!("VM {activated} lacks the deletion protection of VM {name}")),
+        warn(has_other_labels, "unprotected", format!(
+            "VM {activated} has other labels than VM {name}, so other firewalls and backup policies may apply"
+        )),
+        schedule.map(|schedule| about(vm, "schedule", format!(
+            "VM {name} loses its schedule `{schedule}`, which would start the guest twice; give it to VM {activated} if you want it"
+        ))),
+    ]
 }
 
 fn lost_name(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
@@ -75,12 +112,12 @@ fn lost_name(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning
     Some(about(vm, "network", message))
 }
 
-fn lost_ways_in(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+fn lost_ways_in(state: &State, vm: &Vm, former: &BTreeSet<String>) -> Option<v1::Warning> {
     let present = state.movable_nic(vm)?.ways_in();
-    let lost: Vec<_> = row.nic.as_ref()?.ways_in().difference(&present).cloned().collect();
+    let lost: Vec<_> = former.difference(&present).cloned().collect();
 
     let message = format!(
-        "VM {} does not get back {}; check its firewalls, and then open what it needs",
+        "VM {} does not get {}; check its firewalls, and then open what it needs",
         vm.name,
         lost.join(" and ")
     );
