@@ -92,7 +92,6 @@ const EXCEPTIONS: &str = "
     money/cost/charge               vm_group       a member reserves budget only for its paid time
     money/cost/hold                 vm_group       money is held for a group's minimum
     money/cost/room                 vm_group       a member reserves budget only for its paid time
-    sites/cloud_migration/activate  schedule       a schedule follows its guest, which it would otherwise start twice
     sites/remote/passive            vm_group       a VM that another site has taken over leaves its group
 ";
 
