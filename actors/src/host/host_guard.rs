@@ -124,7 +124,7 @@ async fn send_renewal(
     Ok(level)
 }
 
-/// Lets the guests of a far host run on without renewals. The guard still refuses older leases, and still ends the
+/// Gives a far host's guard a deadline that never comes. The guard still refuses older leases, and still ends the
 /// guests of a host that was confirmed dead.
 async fn lift_deadline(local: &LocalHost, renewal: Renewal) -> Result<(), String> {
     const FOR_EVER: Duration = Duration::from_hours(20 * 365 * 24);

@@ -153,7 +153,7 @@ impl QemuCloud {
         .into()
     }
 
-    /// Whether a machine's process has ended for a reboot. That gets a new process, since an emulated reset can hang.
+    /// Whether a machine's process has ended for a reboot. A reboot starts a new process, since a reset has hung.
     fn has_rebooted(&self, id: &str) -> bool {
         let console = self.console(id);
         let last = console.lines().next_back().unwrap_or_default();

@@ -1,5 +1,5 @@
 //! Waking hosts. A host's size may follow `asleep `, `waking `, `failed ` or `cordoned `; all of these sleep.
-//! One that follows `far ` belongs to a far node.
+//! A host whose size follows `far ` belongs to a far node.
 
 use domain::{
     host::{Host, Kind, PowerPhase, Schedule, Status},

@@ -146,7 +146,7 @@ pub(crate) fn share_end(draft: &mut Draft, successor: &Vm) -> Result<(), Rejecte
     Ok(())
 }
 
-/// Makes the activated VM the successor of the guest's other kept VMs. Those with a newer disk no longer expire.
+/// Makes the activated VM the successor of the guest's other kept VMs. A newer disk then no longer expires.
 fn become_heir(draft: &mut Draft, activated: &CloudMigration, vm: VmId) {
     let is_related = |row: &&Arc<CloudMigration>| {
         row.lineage().any(|id| activated.lineage().any(|other| other == id))

@@ -88,7 +88,7 @@ async fn bad_line_ends_no_guest_beside_three_near_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn vm_goes_to_a_far_host_only_with_its_store() {
+async fn far_host_refuses_a_vm_whose_store_it_cannot_open() {
     if !novacron_lab::isolate_test() {
         return;
     }
