@@ -99,7 +99,7 @@ impl TickingGuest {
     /// Creates one that fails over with `rebuild`, and has a NIC on `nat`.
     pub async fn create_with_failover(client: &Client, name: &str) -> TickingGuest {
         let (cmdline, failover) =
-            ("g.tick=0.1 g.noshell=1 g.witness=1".to_owned(), "rebuild".to_owned());
+            ("g.tick=0.1 g.noshell=1 g.witness=1 g.unaligned=1".to_owned(), "rebuild".to_owned());
         let nics = vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }];
         let spec = v1::VmSpec { cmdline, failover, nics, ..spec("tiny") };
         TickingGuest::create_from(client, name, spec).await
