@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::{
     Feature, State,
     advice::AdviceSubject,
-    device, disk,
+    cloud_migration, device, disk,
     host::Capability,
     operation,
     rejected::{Reason, Rejected},
@@ -191,7 +191,10 @@ impl Condition {
         let check_if =
             |applies: bool| if applies { Condition::Busy.check(state, vm, act) } else { Ok(()) };
         match self {
-            Condition::Passive => remote::ensure_active(vm),
+            Condition::Passive => {
+                cloud_migration::ensure_not_retired(state, vm)?;
+                remote::ensure_active(vm)
+            }
             Condition::Rehearsal => standby::ensure_connected(vm),
             Condition::Busy => {
                 restore::ensure_not_stuck(vm)?;

@@ -9,7 +9,7 @@ use crate::{
     advice::{self, AdviceSubject},
     alert, authority, backup, backup_store, canary, cost, credential, deleted_vm, disk,
     host::Host,
-    id::{HostId, OperationId},
+    id::{HostId, OperationId, VmId},
     instance::{Action, Instance},
     location, maintenance, member,
     name::Name,
@@ -103,6 +103,11 @@ pub(crate) fn stores_of<'a>(state: &'a State, vm: &'a Vm) -> impl Iterator<Item 
 /// Precedes a change of a VM's end, and may refuse it.
 pub(crate) fn changing_end(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
     crate::cloud_migration::share_end(draft, vm)
+}
+
+/// Precedes a user's deletion of a VM that is to be retained.
+pub(crate) fn retaining(draft: &mut Draft, vm: VmId) {
+    crate::cloud_migration::make_retainable(draft, vm);
 }
 
 /// Whether a passive VM is all that is left of its guest.

@@ -14,7 +14,7 @@ mod command;
 mod finish;
 mod steps;
 
-pub(crate) use activate::{activate, is_last_copy, share_end};
+pub(crate) use activate::{activate, ensure_not_retired, is_last_copy, make_retainable, share_end};
 pub use begin::Estimate;
 pub use command::{CloudCommand, CloudReport};
 pub(crate) use finish::hold_all;
@@ -74,9 +74,9 @@ pub struct CloudMigration {
     pub job: u64,
     /// The rounds so far.
     pub rounds: Rounds,
-    /// The VM that has the guest since a further migration or an activation. Since protocol 8.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub heir: Option<VmId>,
+    /// The VMs that have or had the guest, also by other migrations. The last to get it comes first. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub relatives: Vec<VmId>,
     /// The NIC that the switch has given to the target. Since protocol 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nic: Option<Arc<MovableNic>>,
@@ -269,14 +269,16 @@ impl Resource for CloudMigration {
     const BLOCKS_PROJECT_DELETION: bool = false;
 
     fn text_bytes(&self) -> usize {
-        self.options.via.len() + self.rounds.summary.len()
+        self.options.via.len()
+            + self.rounds.summary.len()
+            + self.relatives.len() * size_of::<VmId>()
     }
 }
 
 impl CloudMigration {
     /// The VMs that have or had its guest, the latest first.
-    fn lineage(&self) -> impl Iterator<Item = VmId> + use<> {
-        [self.heir, Some(self.target), Some(self.source)].into_iter().flatten()
+    fn lineage(&self) -> impl Iterator<Item = VmId> {
+        self.relatives.iter().copied().chain([self.target, self.source])
     }
 
     /// Whether the disk agent of this side has work, now or later.
@@ -310,6 +312,18 @@ impl Vm {
 }
 
 impl State {
+    /// Lists `latest`, and then those of `earlier` that exist or can be undeleted, each once.
+    fn relatives(&self, latest: VmId, earlier: impl Iterator<Item = VmId>) -> Vec<VmId> {
+        let mut relatives = vec![latest];
+        for id in earlier {
+            let exists = self.vms.contains_key(&id) || self.deleted_vms.contains_key(&id);
+            if exists && !relatives.contains(&id) {
+                relatives.push(id);
+            }
+        }
+        relatives
+    }
+
     /// The cloud migration in which the VM has a part.
     #[must_use]
     pub fn cloud_migration_of(&self, vm: &Vm) -> Option<&Arc<CloudMigration>> {

@@ -35,7 +35,12 @@ pub(crate) fn delete(
 ) -> Result<(), Rejected> {
     let vm = find_vm(draft, id, etag)?;
     ensure_deletable(draft.state(), &vm)?;
+    if !now {
+        hooks::retaining(draft, id);
+    }
+
     // An undelete would make a passive copy a second active VM.
+    let vm = find_vm(draft, id, None)?;
     let is_retained = !now && !vm.is_passive();
     let retention = deleted_vm::retention_for(draft.state(), &vm).filter(|_| is_retained);
     set_desired_state(draft, Vm { retention, ..vm }, operation, Kind::Delete, mark_deleting)

@@ -76,10 +76,37 @@ pub(crate) fn is_last_copy(state: &State, vm: &Vm) -> bool {
         && state.cloud_migration_of(vm).is_some_and(|row| state.successor(row).is_none())
 }
 
-/// The VMs that may have the guest. A further migration under protocol 7 has recorded no heir, so the name counts too.
+/// Makes the last copy of a guest an ordinary VM before its deletion, since the disks of a passive one are not retained.
+pub(crate) fn make_retainable(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let vm = state.vms.get(&id).filter(|vm| is_last_copy(state, vm));
+    let Some(row) = vm.and_then(|vm| state.cloud_migration_of(vm)).cloned() else { return };
+
+    draft.step(|draft| {
+        draft.delete::<CloudMigration>(row.id);
+        edit(draft, id, |draft, vm| remote::make_active(draft, &vm));
+        set_role(draft, &row, id, None);
+    });
+}
+
+/// Refuses a VM that a migration has left behind, and names the VM that has its guest now.
+pub(crate) fn ensure_not_retired(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let is_retired =
+        vm.cloud_role() == Some(Role::Retired) && state.has(Feature::RecordedSuccessors);
+    let Some(row) = state.cloud_migration_of(vm).filter(|_| is_retired) else { return Ok(()) };
+
+    let remedy = match state.successor(row) {
+        Some(successor) => format!("use the active VM {}", successor.name),
+        None => format!("run `novacron vm activate {}` first", vm.name),
+    };
+    Err(Rejected::new(Reason::VmState, format!("VM {} is a passive copy; {remedy}", vm.name)))
+}
+
+/// The VMs that may have the guest. A row of protocol 7 has no relatives, so the name counts too.
 fn possible_successors<'a>(state: &'a State, row: &CloudMigration) -> Vec<&'a Arc<Vm>> {
     let named = state.vm_named(&row.project, &row.name).filter(is_active);
-    let migrated = named.filter(|vm| vm.disk_origin() == DiskOrigin::Restored);
+    let migrated =
+        named.filter(|vm| row.relatives.is_empty() && vm.disk_origin() == DiskOrigin::Restored);
 
     // After an earlier activation, several of them are ordinary VMs.
     let earlier = row.lineage().filter(|_| state.has(Feature::RecordedSuccessors));
@@ -158,6 +185,7 @@ fn become_heir(draft: &mut Draft, activated: &CloudMigration, vm: VmId) {
         let Step::Keep(kept, until_ms) = row.step else { continue };
         let until_ms = if row.since_ms >= activated.since_ms { KEPT_FOR_EVER } else { until_ms };
         let step = Step::Keep(kept, until_ms);
-        draft.put(CloudMigration { heir: Some(vm), step, ..CloudMigration::clone(&row) });
+        let relatives = draft.state().relatives(vm, activated.lineage().chain(row.lineage()));
+        draft.put(CloudMigration { relatives, step, ..CloudMigration::clone(&row) });
     }
 }

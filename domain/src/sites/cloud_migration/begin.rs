@@ -84,7 +84,7 @@ pub(super) fn begin(
         receiver: None,
         job: 0,
         rounds: Rounds::default(),
-        heir: None,
+        relatives: first_relatives(state, source, target),
         nic: None,
         revision: Revision::ZERO,
     });
@@ -93,6 +93,17 @@ pub(super) fn begin(
     draft.reply_operation(id);
     draft.reply_object("vm", source);
     Ok(())
+}
+
+/// The two VMs of a new migration, and those that had the guest in its earlier ones.
+fn first_relatives(state: &State, source: VmId, target: VmId) -> Vec<VmId> {
+    if !state.has(Feature::RecordedSuccessors) {
+        return Vec::new();
+    }
+
+    let earlier =
+        state.cloud_migrations.values().filter(|row| row.lineage().any(|id| id == source));
+    state.relatives(target, [source].into_iter().chain(earlier.flat_map(|row| row.lineage())))
 }
 
 fn validate(options: &Options, wall_ms: u64, end_wall_ms: Option<u64>) -> Result<(), Rejected> {

@@ -188,7 +188,8 @@ fn record_heir(draft: &mut Draft, from: VmId, to: VmId) {
 
     let rows: Vec<_> = state.cloud_migrations.values().filter(is_affected).cloned().collect();
     for row in rows {
-        draft.put(CloudMigration { heir: Some(to), ..CloudMigration::clone(&row) });
+        let relatives = draft.state().relatives(to, row.lineage());
+        draft.put(CloudMigration { relatives, ..CloudMigration::clone(&row) });
     }
 }
 

@@ -429,7 +429,7 @@ fn newer_disk_no_longer_expires_once_an_older_one_is_activated() {
     pass(&mut world, 10_000);
 
     let row = &world.state.cloud_migrations[&newer.id];
-    assert_eq!((&row.step, row.heir), (&Step::Keep(newer.source, KEPT_FOR_EVER), Some(oldest)));
+    assert_eq!((&row.step, row.relatives[0]), (&Step::Keep(newer.source, KEPT_FOR_EVER), oldest));
     assert!(!world.state.vms[&newer.source].deleting);
 }
 
@@ -459,6 +459,45 @@ fn second_activation_is_refused_while_any_later_vm_runs() {
     let activated = send(&mut world, Command::Remote(RemoteCommand::Activate(newer.source)));
 
     assert!(activated.unwrap_err().message.contains("VM vm1 has replaced"));
+}
+
+#[test]
+fn guest_is_known_after_the_vm_in_between_is_deleted() {
+    let mut first = Migration::begin(at_home(), to_cloud());
+    let oldest = first.row().unwrap().source;
+    first.finish();
+    let (mut world, newer) = stopped_at_target(first.world, to_own());
+
+    activate(&mut world, newer.source);
+    delete(&mut world, newer.source).unwrap();
+    send(&mut world, Command::Vm(VmCommand::Rename { vm: newer.target, name: name("www") }))
+        .unwrap();
+    send(&mut world, Command::Vm(VmCommand::Start { vm: newer.target, operation: new_id() }))
+        .unwrap();
+    run_hosts(&mut world);
+
+    let activated = send(&mut world, Command::Remote(RemoteCommand::Activate(oldest)));
+    assert!(activated.unwrap_err().message.contains("VM www has replaced"));
+}
+
+#[test]
+fn last_copy_is_retained_at_its_deletion() {
+    use Capability::{Backup, MigrateLayers, Replicas, Undelete};
+    let (mut world, row) = stopped_at_target(at_home(), to_cloud());
+    set_opt_ins(&mut world, 1, &[Backup, Replicas, MigrateLayers, Undelete]);
+    delete(&mut world, row.target).unwrap();
+
+    let start =
+        send(&mut world, Command::Vm(VmCommand::Start { vm: row.source, operation: new_id() }));
+    assert!(start.unwrap_err().message.contains("vm activate vm1-before-cloud"));
+    delete(&mut world, row.source).unwrap();
+
+    let deleted = &world.state.vms[&row.source];
+    assert!(
+        deleted.retention.is_some()
+            && deleted.passive().is_none()
+            && deleted.desired != Desired::Running
+    );
 }
 
 #[test]

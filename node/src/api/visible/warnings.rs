@@ -36,7 +36,12 @@ impl CallerView {
             // Advice that resizes a VM also restarts it.
             let restart = restart_needed((before, old), (self.state(), new));
             let restart = restart.filter(|_| kind == Vm::KIND);
-            return restart.into_iter().chain(managed(old, new)).collect();
+            let copies = (new.deleting && !old.deleting).then(|| self.last_copies(before, new));
+            return restart
+                .into_iter()
+                .chain(managed(old, new))
+                .chain(copies.unwrap_or_default())
+                .collect();
         }
 
         if let Change::CloudMigration(row) = change {

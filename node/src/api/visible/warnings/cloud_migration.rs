@@ -40,20 +40,35 @@ impl CallerView {
         let Step::Keep(kept, KEPT_FOR_EVER) = new.step else { return None };
         let vm = self.vm_by_id(kept).filter(|_| old.step != new.step)?;
 
-        let is_rented = self.state().host_of(vm).is_some_and(|host| host.zone().is_some());
-        let fate = if is_rented { "kept and billed" } else { "kept" };
-        let message = format!(
-            "VM {} has a newer disk of the guest, so it is {fate} until you delete it",
-            vm.name
-        );
+        let message =
+            format!("VM {} has a newer disk of the guest; {}", vm.name, fate(self.state(), vm));
         Some(about(vm, "kept_disks", message))
+    }
+
+    /// Names the VMs that outlive their `--keep`, because this deleted VM has replaced them.
+    pub(super) fn last_copies(&self, before: &State, deleted: &Vm) -> Vec<v1::Warning> {
+        let after = self.state();
+        let is_orphaned = |row: &CloudMigration| {
+            before.successor(row).is_some_and(|it| it.id == deleted.id)
+                && after.successor(row).is_none()
+        };
+
+        let rows = after.cloud_migrations.values().filter(|row| is_orphaned(row));
+        let warnings = rows.filter_map(|row| {
+            let Step::Keep(kept, _) = row.step else { return None };
+            let vm = self.vm_by_id(kept).filter(|vm| !vm.deleting)?;
+            let message =
+                format!("VM {} has an older disk of the guest; {}", vm.name, fate(after, vm));
+            Some(about(vm, "kept_disks", message))
+        });
+        warnings.collect()
     }
 
     /// The NIC returns to an activated VM, but the name and what the successor has got since do not.
     fn activation(&self, before: &State, id: OperationId) -> Option<Vec<Option<v1::Warning>>> {
         let row = before.cloud_migrations.get(&id)?;
         let Step::Keep(kept, _) = row.step else { return None };
-        let vm = self.vm_by_id(kept).filter(|vm| vm.passive().is_none())?;
+        let vm = self.vm_by_id(kept).filter(|vm| vm.passive().is_none() && !vm.deleting)?;
         let after = self.state();
         let successor = before.successor(row).map(|it| &**it);
 
@@ -64,9 +79,23 @@ impl CallerView {
             .chain(successor.filter(|_| row.nic.is_some()).and_then(|it| before.movable_nic(it)));
         let ways_in = nics.flat_map(|nic| nic.ways_in()).collect();
 
-        let mut warnings = vec![lost_name(after, vm, row), lost_ways_in(after, vm, &ways_in), end];
+        let mut warnings =
+            vec![lost_name(after, vm, row, successor), lost_ways_in(after, vm, &ways_in), end];
         warnings.extend(successor.into_iter().flat_map(|it| left_with_successor(before, it, vm)));
         Some(warnings)
+    }
+}
+
+/// Says how long a VM stays, and whether it costs money.
+fn fate(state: &State, vm: &Vm) -> String {
+    let is_billed = state.instance_of(vm.id).is_some_and(|it| it.rental.is_some());
+    let kept = if is_billed { "kept and billed" } else { "kept" };
+
+    match vm.expires_wall_ms() {
+        Some(end) => {
+            format!("it is {kept} until its end at {}, and then deleted", format_time(end))
+        }
+        None => format!("it is {kept} until you delete it"),
     }
 }
 
@@ -77,7 +106,8 @@ fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Wa
     let instance = state.instance_of(successor.id);
 
     let may_run = instance.is_some_and(|it| !state.is_reachable(it) && it.phase.is_in_memory());
-    let is_billed = instance.is_some_and(|it| it.rental.is_some());
+    let has_cost_or_end =
+        instance.is_some_and(|it| it.rental.is_some()) || successor.expires_wall_ms().is_some();
     let is_exposed = successor.spec.deletion_protection && !vm.spec.deletion_protection;
     let has_other_labels = successor.spec.labels != vm.spec.labels;
     let schedule = successor.schedule.as_ref().map(|it| &it.schedule);
@@ -87,7 +117,7 @@ fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Wa
         warn(may_run, "unprotected", format!(
             "VM {name} is unreachable and may still run; it is stopped once it is back. Check that it is off before you start VM {activated}"
         )),
-        warn(is_billed, "kept_disks", format!("VM {name} keeps its rented machine, which is billed until you delete it")),
+        warn(has_cost_or_end, "kept_disks", format!("VM {name} has the newest disk of the guest; {}", fate(state, successor))),
         warn(is_exposed, "unprotected", format!("VM {activated} lacks the deletion protection of VM {name}")),
         warn(has_other_labels, "unprotected", format!(
             "VM {activated} has other labels than VM {name}, so other firewalls and backup policies may apply"
@@ -98,9 +128,17 @@ fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Wa
     ]
 }
 
-fn lost_name(state: &State, vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+fn lost_name(
+    state: &State,
+    vm: &Vm,
+    row: &CloudMigration,
+    successor: Option<&Vm>,
+) -> Option<v1::Warning> {
     row.nic.as_ref()?;
-    let name = &row.name;
+
+    // Another VM may have taken the name that the guest had.
+    let free = Some(&row.name).filter(|name| state.vm_named(&vm.project, name).is_none());
+    let name = successor.map(|it| &it.name).or(free)?;
 
     let rename = format!("`novacron vm rename {} {name}{}`", vm.name, project_option(vm));
     let remedy = match state.vm_named(&vm.project, name) {
