@@ -40,6 +40,7 @@ mod power_program;
 mod problems;
 mod program;
 mod remote;
+pub mod rented_host;
 mod reporter;
 mod root;
 mod series;

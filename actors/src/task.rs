@@ -39,10 +39,14 @@ mod automation {
     pub(super) mod busy_hosts;
     pub(super) mod cloud_usage;
     pub(super) mod health_checks;
+    pub(super) mod line;
     pub(super) mod maintenance;
     pub(super) mod metering;
     pub(super) mod needs;
     pub(super) mod peaks;
+    pub(super) mod rented_host_reports;
+    pub(super) mod rented_host_upgrade;
+    pub(super) mod rented_hosts;
     pub(super) mod vm_groups;
     pub(super) mod vm_schedules;
 }

@@ -163,6 +163,9 @@ struct RentFlags {
     /// Whether to rent a spot machine: cheaper, but the provider can preempt it at any time, which loses its disks.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Rented machines")]
     spot: Option<bool>,
+    /// Whether KVM must work in the machine. It cannot change while the VM has one.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Rented machines")]
+    nested: Option<bool>,
 }
 
 pub(crate) fn set<T>(field: &mut T, value: Option<T>) {
@@ -183,7 +186,8 @@ impl RentFlags {
             || self.zone.is_some()
             || self.machine.is_some()
             || self.shared_cpus.is_some()
-            || self.spot.is_some();
+            || self.spot.is_some()
+            || self.nested.is_some();
         match rent {
             Some(rent) => {
                 set(&mut rent.provider, self.provider);
@@ -192,9 +196,10 @@ impl RentFlags {
                 set(&mut rent.machine, self.machine);
                 set(&mut rent.shared_cpus, self.shared_cpus);
                 set(&mut rent.spot, self.spot);
+                set(&mut rent.nested, self.nested);
             }
             None if has_constraints => {
-                let text = "--provider, --region, --zone, --machine, --shared-cpus and --spot need the highest price; add it, \
+                let text = "--provider, --region, --zone, --machine, --shared-cpus, --spot and --nested need the highest price; add it, \
                             as in --rent 0.10/h";
                 return Err(Exit::Usage(text.to_owned()).into());
             }

@@ -1,6 +1,7 @@
-//! Changes of VMs that no user has to ask for.
+//! Changes of VMs and hosts that no user has to ask for.
 
 pub mod advice;
 pub mod maintenance;
+pub mod rented_host;
 pub mod schedule;
 pub mod vm_group;

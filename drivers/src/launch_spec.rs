@@ -34,7 +34,8 @@ pub struct LaunchSpec {
     pub project: Name,
     /// Whether the project is isolated. If so, `nat` means the project's own network from the guest's next start.
     pub isolated: bool,
-    /// For a rented machine on a network: the shell script that creates its NIC. It has a key. Otherwise empty.
+    /// For a rented machine: the shell script that creates its NIC on a network, or makes it a host. It has a key.
+    /// Otherwise empty.
     pub nic_script: String,
     /// The VM's name, shown to admins on the hypervisor.
     pub name: Name,

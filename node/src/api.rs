@@ -16,10 +16,11 @@ mod middleware;
 mod call;
 mod recorder;
 
-// HTTP beside gRPC: REST, the dashboard's files, service discovery and disk agents.
+// HTTP beside gRPC: REST, the dashboard's files, service discovery, disk agents and the setup of rented hosts.
 mod discovery;
 mod disk_agents;
 mod gzip;
+mod host_setup;
 mod malformed;
 mod pages;
 mod rest;
@@ -53,6 +54,7 @@ pub(crate) use caller_store::CallerStore;
 pub use errors::rejected as refusal;
 #[doc(hidden)]
 pub use filter::fuzz as try_filter;
+pub(crate) use host_setup::join_token;
 pub use pages::serve as serve_pages;
 pub(crate) use permits::PermitPool;
 pub(crate) use recorder::Recorder;

@@ -2,6 +2,7 @@
 //! simulated.
 
 mod power;
+mod rented_hosts;
 mod sample;
 mod seed;
 
@@ -27,7 +28,7 @@ use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
 use raft_store::{DataDirError, StoreError, Timing, WalOptions};
 
-pub use self::{power::PowerSwitches, sample::Sample, seed::seed};
+pub use self::{power::PowerSwitches, rented_hosts::RentedNodes, sample::Sample, seed::seed};
 use crate::{
     config::ApiSection,
     daemon::{Daemon, DaemonOptions},
@@ -118,6 +119,24 @@ struct DevNode {
     api: SocketAddr,
 }
 
+impl DevNode {
+    async fn join(&self, name: Name, token: &str) -> Result<()> {
+        if files::is_set_up(&self.directory) {
+            return Ok(());
+        }
+        let peer_address = self.peer.to_string();
+        let api_address = self.api.to_string();
+        let setup = NodeSetup {
+            directory: &self.directory,
+            name,
+            peer_address: &peer_address,
+            api_address: &api_address,
+            hosts: Vec::new(),
+        };
+        node_setup::join(&setup, token, None).await.map(drop)
+    }
+}
+
 const SAVED_FILE: &str = "dev.json";
 
 /// The content of `dev.json`, from which the cluster is restarted.
@@ -192,7 +211,7 @@ impl DevCluster {
         cluster.daemons.push(Some(daemon));
         for (number, (_, token)) in created.tokens.into_iter().enumerate() {
             let number = number + 1;
-            cluster.join(number, name(number + 1), &token).await?;
+            cluster.members[number].join(name(number + 1), &token).await?;
             let daemon = cluster.start_daemon(number).await?;
             cluster.daemons.push(Some(daemon));
         }
@@ -231,26 +250,18 @@ impl DevCluster {
         Ok(())
     }
 
-    async fn join(&self, number: usize, name: Name, token: &str) -> Result<()> {
-        let member = &self.members[number];
-        if files::is_set_up(&member.directory) {
-            return Ok(());
-        }
-        let (peer_address, api_address) = (member.peer.to_string(), member.api.to_string());
-        let setup = NodeSetup {
-            directory: &member.directory,
-            name,
-            peer_address: &peer_address,
-            api_address: &api_address,
-            hosts: Vec::new(),
-        };
-        node_setup::join(&setup, token, None).await.map(drop)
+    async fn start_daemon(&self, number: usize) -> Result<Daemon> {
+        let links = Arc::<PeerLinks>::default();
+        self.start_member(&self.members[number], self.hosts_of(number, &links), links).await
     }
 
-    async fn start_daemon(&self, number: usize) -> Result<Daemon> {
-        let member = &self.members[number];
+    async fn start_member(
+        &self,
+        member: &DevNode,
+        hosts: Vec<Arc<LocalHost>>,
+        links: Arc<PeerLinks>,
+    ) -> Result<Daemon> {
         let files = IdentityFiles::load(&member.directory)?;
-        let links = Arc::<PeerLinks>::default();
         let options = DaemonOptions {
             directory: member.directory.clone(),
             peer_listen: member.peer,
@@ -261,7 +272,7 @@ impl DevCluster {
             wal: WalOptions::default(),
             api: self.options.api.clone(),
             upkeep: self.options.upkeep.clone(),
-            hosts: self.hosts_of(number, &links),
+            hosts,
             links,
             drives_zones: true,
             fencing_agents: self.options.fencing_agents.clone(),

@@ -14,6 +14,7 @@ mod places;
 mod pools;
 mod ports;
 mod power;
+mod rented_hosts;
 mod san;
 mod shared_disk;
 mod stored_disks;

@@ -64,6 +64,15 @@ fn read_error(what: impl std::fmt::Display) -> IdentityError {
     IdentityError::Parse(what.to_string())
 }
 
+/// Returns when a CA was created, Unix seconds. Its certificate is backdated, so only its expiry tells.
+///
+/// # Errors
+/// If the PEM is not a certificate.
+pub fn authority_created_s(certificate_pem: &str) -> Result<i64, IdentityError> {
+    let (_, expiry_s) = validity(certificate_pem)?;
+    Ok(expiry_s.saturating_sub_unsigned(AUTHORITY_VALIDITY.as_secs()))
+}
+
 fn new_params(common_name: &str, validity: Duration) -> CertificateParams {
     let mut params = CertificateParams::default();
     let mut name = DistinguishedName::new();

@@ -2391,7 +2391,10 @@ var OTHER_STATES = {
   attached: ["good", "disc"],
   detaching: ["busy", "half"],
   restoring: ["busy", "half"],
-  taking: ["busy", "half"]
+  taking: ["busy", "half"],
+  installing: ["busy", "half"],
+  returning: ["busy", "half"],
+  ended: ["still", "check"]
 };
 var SHAPES = {
   disc: a3("circle", { cx: "6", cy: "6", r: "4", fill: "currentColor" }),

@@ -208,6 +208,17 @@ var adminTexts = {
     title: (name2) => `Does ${name2} run nowhere else?`,
     effect: "This passive copy becomes the VM, and stays stopped until you start it. If the VM still runs at another site or in a cloud, or starts there later, it runs twice, each with its own data."
   },
+  rentedHosts: {
+    title: "Rented hosts",
+    machine: "Machine",
+    machineIn: (type, zone) => `${type} in ${zone}`,
+    cost: "Cost",
+    end: "End",
+    message: "Message",
+    giveBack: "Return",
+    returnTitle: (name2) => `Return ${name2}`,
+    returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then."
+  },
   hostDevices: {
     title: "Devices",
     description: "Device",
@@ -2277,6 +2288,7 @@ var KINDS = {
       { "path": "rent.machine", "type": "text", "change": "NEXT_START", "read": "spec.rent.machine", "create": "spec.rent.machine", "update": "spec.rent.machine", "within": "rent" },
       { "path": "rent.sharedCpus", "type": "bool", "change": "NEXT_START", "read": "spec.rent.sharedCpus", "create": "spec.rent.sharedCpus", "update": "spec.rent.sharedCpus", "within": "rent" },
       { "path": "rent.spot", "type": "bool", "change": "NEXT_START", "read": "spec.rent.spot", "create": "spec.rent.spot", "update": "spec.rent.spot", "within": "rent" },
+      { "path": "rent.nested", "type": "bool", "change": "NEXT_START", "read": "spec.rent.nested", "create": "spec.rent.nested", "update": "spec.rent.nested", "within": "rent" },
       { "path": "firmware", "type": "text", "change": "NEXT_START", "read": "spec.firmware", "create": "spec.firmware", "update": "spec.firmware", "default": "bios", "choices": ["bios", "uefi", "uefi-secure"] },
       { "path": "tpm", "type": "bool", "change": "NEXT_START", "read": "spec.tpm", "create": "spec.tpm", "update": "spec.tpm" },
       { "path": "diskBus", "type": "text", "change": "NEXT_START", "read": "spec.diskBus", "create": "spec.diskBus", "update": "spec.diskBus", "default": "virtio", "choices": ["virtio", "sata"] },
@@ -2343,6 +2355,7 @@ var KINDS = {
       { "path": "template.rent.machine", "type": "text", "change": "LIVE", "read": "spec.template.rent.machine", "create": "spec.template.rent.machine", "update": "spec.template.rent.machine", "within": "template.rent" },
       { "path": "template.rent.sharedCpus", "type": "bool", "change": "LIVE", "read": "spec.template.rent.sharedCpus", "create": "spec.template.rent.sharedCpus", "update": "spec.template.rent.sharedCpus", "within": "template.rent" },
       { "path": "template.rent.spot", "type": "bool", "change": "LIVE", "read": "spec.template.rent.spot", "create": "spec.template.rent.spot", "update": "spec.template.rent.spot", "within": "template.rent" },
+      { "path": "template.rent.nested", "type": "bool", "change": "LIVE", "read": "spec.template.rent.nested", "create": "spec.template.rent.nested", "update": "spec.template.rent.nested", "within": "template.rent" },
       { "path": "template.firmware", "type": "text", "change": "LIVE", "read": "spec.template.firmware", "create": "spec.template.firmware", "update": "spec.template.firmware", "default": "bios", "choices": ["bios", "uefi", "uefi-secure"] },
       { "path": "template.tpm", "type": "bool", "change": "LIVE", "read": "spec.template.tpm", "create": "spec.template.tpm", "update": "spec.template.tpm" },
       { "path": "template.diskBus", "type": "text", "change": "LIVE", "read": "spec.template.diskBus", "create": "spec.template.diskBus", "update": "spec.template.diskBus", "default": "virtio", "choices": ["virtio", "sata"] },
@@ -2388,7 +2401,7 @@ var KINDS = {
     ]
   }
 };
-var SIGNALS = ["advice-undone", "budget-used-percent", "canary-failures", "certificate-days", "clock-skew-ms", "cluster-shut-down", "credential-days", "disk-used-percent", "emergency-access", "failing-audit-receivers", "failing-tasks", "host-disk-used-percent", "host-network-problem", "host-power-failed", "host-up", "losable-voters", "pool-silent-hosts", "pool-used-percent", "prices-doubted", "provider-on-hold", "provider-refused", "queue-age-s", "rehearsal-findings", "rotation-pending", "silent-voters", "standby-overdue", "store-problem", "store-used-percent", "stuck-operations", "sync-ms", "undriven-hosts", "unreachable-peers", "vm-backup-overdue", "vm-boot-test-failed", "vm-down", "vm-group-rolled-back", "vm-group-short", "vm-misplaced", "vm-replica-overdue", "vm-running", "vm-tunnel-down", "zone-unattended"];
+var SIGNALS = ["advice-undone", "budget-used-percent", "canary-failures", "certificate-days", "clock-skew-ms", "cluster-shut-down", "credential-days", "disk-used-percent", "emergency-access", "failing-audit-receivers", "failing-tasks", "host-disk-used-percent", "host-network-problem", "host-power-failed", "host-return-held-up", "host-up", "losable-voters", "pool-silent-hosts", "pool-used-percent", "prices-doubted", "provider-on-hold", "provider-refused", "queue-age-s", "rehearsal-findings", "rotation-pending", "silent-voters", "standby-overdue", "store-problem", "store-used-percent", "stuck-operations", "sync-ms", "undriven-hosts", "unreachable-peers", "vm-backup-overdue", "vm-boot-test-failed", "vm-down", "vm-group-rolled-back", "vm-group-short", "vm-misplaced", "vm-replica-overdue", "vm-running", "vm-tunnel-down", "zone-unattended"];
 
 // src/pages/backups/data.ts
 var MIN_INTERVAL_MS = 3e3;
@@ -2498,7 +2511,8 @@ var VM = [
       "rent.zone": [providers.zone],
       "rent.machine": [providers.machine, "Empty: the cheapest that is large enough."],
       "rent.sharedCpus": ["Allow shared cores, which are cheaper and slow under steady load"],
-      "rent.spot": [groupFields.spot]
+      "rent.spot": [groupFields.spot],
+      "rent.nested": ["Rent only a machine in which KVM works"]
     }
   ]
 ];
@@ -2988,7 +3002,8 @@ var VM2 = {
   "rent.zone": option("zone", null),
   "rent.machine": option("machine", null),
   "rent.sharedCpus": toggle("shared-cpus"),
-  "rent.spot": toggle("spot")
+  "rent.spot": toggle("spot"),
+  "rent.nested": toggle("nested")
 };
 var TEMPLATE2 = {
   ...VM2,
@@ -8796,8 +8811,38 @@ function useParts(list2) {
   return state3;
 }
 
+// src/pages/hosts/rented.tsx
+var t74 = text2.rentedHosts;
+function giveBack({ id: id2, name: name2 }) {
+  const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:return`);
+  openDialog(
+    a(ActionDialog, { title: t74.returnTitle(name2), verb: t74.giveBack, command: () => novacron("host return", [name2]), run, children: a("p", { children: t74.returnEffect }) })
+  );
+}
+var endOf = ({ endedAt, until: until2, idleUntil }) => endedAt || [until2, idleUntil].filter(Boolean).sort()[0];
+var isKept = ({ status: status2 }) => status2 === "installing" || status2 === "ready";
+var COLUMNS14 = [
+  { id: "name", name: text2.columns.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
+  { id: "state", name: text2.columns.state, sortKey: ({ status: status2 }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
+  { id: "machine", name: t74.machine, share: 1.4, wide: true, cell: ({ machine, zone }) => machine && t74.machineIn(machine, zone ?? "") },
+  { id: "cost", name: t74.cost, number: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour && perHour(priceMicrosPerHour) },
+  { id: "end", name: t74.end, cell: (row) => a(Time, { at: endOf(row) }) },
+  { id: "message", name: t74.message, share: 3, wide: true, cell: ({ message }) => a("span", { title: message, children: formatMessage(message) }) },
+  { id: "actions", name: text2.operations.actions, cell: (row) => isKept(row) && a(AdminButton, { label: t74.giveBack, act: () => giveBack(row) }) }
+];
+function RentedHosts() {
+  const { value } = useFetch("/v1/rented-hosts", { kinds: ["rented host", "vm"], minIntervalMs: 3e3, showsError: true });
+  const rows = value?.rentedHosts ?? [];
+  if (!rows.length) return null;
+  return a("section", { children: [
+    a("h2", { children: t74.title }),
+    a(Table, { secondary: true, name: t74.title, columns: COLUMNS14, rows, id: ({ id: id2 }) => id2, order: "name" }),
+    a(Command, { line: novacron("host rentals", []) })
+  ] });
+}
+
 // src/pages/hosts/page.tsx
-var t74 = text2.hosts;
+var t75 = text2.hosts;
 var c4 = text2.columns;
 var share2 = (used2 = "0", all = "0") => Number(all) ? Number(used2) / Number(all) : 0;
 var AllocationBar = ({ host, share: share3, of: of2 }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of2, children: [
@@ -8810,19 +8855,19 @@ var disk = (host) => share2(host.usedDiskMib, host.diskMib);
 var HOST_COLUMNS = [
   { id: "name", name: c4.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => a(HostName, { name: name2 }) },
   { id: "state", name: c4.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t74.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t75.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
   { id: "memory", name: c4.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
   { id: "disk", name: text2.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name: name2 }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name2}`)}`, children: vms3 }) },
-  { id: "node", name: t74.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t74.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => far ? t74.far : t74.fencings[fencing ?? ""] ?? fencing },
+  { id: "node", name: t75.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t75.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => far ? t75.far : t75.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels }) => a(Labels, { labels }) }
 ];
 var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
 var STATES2 = (state3) => ["lost", "unattended", "asleep"].includes(state3) ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
 var NAMES4 = { state: STATES2, node: "node", driver: "driver" };
 var hostSearchData = (host) => ({
-  words: [host.name, hostState(host), host.node, host.driver, host.description, t74.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+  words: [host.name, hostState(host), host.node, host.driver, host.description, t75.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
   labels: host.labels,
   fields: { state: hostState(host), node: host.node, driver: host.driver }
 });
@@ -8835,10 +8880,10 @@ function Hosts() {
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
-    a(Heading, { title: text2.pages.hosts ?? "", actions: hasRole("admin", "cluster") && a(MaintainAll, {}), children: hosts.complete && t74.count(rows.length, all.length) }),
+    a(Heading, { title: text2.pages.hosts ?? "", actions: hasRole("admin", "cluster") && a(MaintainAll, {}), children: hosts.complete && t75.count(rows.length, all.length) }),
     a(MaintenanceNote, {}),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t74.filter }),
+      a(Filter, { label: t75.filter }),
       picked.length > 0 && a(Selected2, { hosts: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       selected !== void 0 && a(Command, { line: novacron("host list", [], { selector: selected }) })
     ] }),
@@ -8852,12 +8897,13 @@ function Hosts() {
         order: "name",
         selection: hasRole("admin", "cluster") ? { chosen, choose } : void 0,
         menu: hasHostMenu() ? openHostMenu : void 0,
-        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t74.none : text2.vms.loading })
+        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t75.none : text2.vms.loading })
       }
     ),
+    a(RentedHosts, {}),
     zones.length > 0 && a("section", { children: [
-      a("h2", { children: t74.zones }),
-      a(Table, { name: t74.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
+      a("h2", { children: t75.zones }),
+      a(Table, { name: t75.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
     ] })
   ] });
 }
@@ -8926,14 +8972,14 @@ var ALERTS2 = {
 };
 
 // src/pages/everywhere/page.tsx
-var t75 = text2.everywhere;
+var t76 = text2.everywhere;
 function Everywhere() {
   const { path: path15 } = useCell(route);
-  if (useCell(signedOut)) return a(Ended, { title: t75.signedOut });
+  if (useCell(signedOut)) return a(Ended, { title: t76.signedOut });
   return path15 === "/hosts" ? a(View, { list: HOSTS2 }, path15) : path15 === "/alerts" ? a(View, { list: ALERTS2 }, path15) : a(View, { list: VMS });
 }
 var Ended = ({ title: title3 }) => a("main", { children: [
-  a(Heading, { title: title3, children: t75.again }),
+  a(Heading, { title: title3, children: t76.again }),
   a(Command, { line: novacron("dashboard", [], { everywhere: true }) })
 ] });
 function View({ list: list2 }) {
@@ -8947,40 +8993,40 @@ function View({ list: list2 }) {
       return matchesFilter(terms2, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
     });
   }, [all, filter]);
-  if (disconnected) return a(Ended, { title: t75.disconnected });
+  if (disconnected) return a(Ended, { title: t76.disconnected });
   const name2 = text2.pages[list2.id] ?? "";
   const waiting = parts.filter(({ state: state3 }) => state3 === "waiting").map(({ name: name3 }) => name3);
   const read3 = parts.filter(({ rows: rows2 }) => rows2).length;
   return a("div", { class: "frame", children: [
     a(Navigation, { parts, current: list2.id }),
     a("main", { children: [
-      a(Heading, { title: read3 ? t75.title(t75.counts[list2.id](all.length), read3, parts.length) : name2, children: waiting.length ? t75.waiting(waiting) : t75.about }),
+      a(Heading, { title: read3 ? t76.title(t76.counts[list2.id](all.length), read3, parts.length) : name2, children: waiting.length ? t76.waiting(waiting) : t76.about }),
       a(Problems, { parts: parts.filter(({ state: state3, truncated }) => truncated || state3 !== "ready" && state3 !== "waiting") }),
       a("div", { class: "toolbar", children: [
-        a(Filter, { label: t75.filter }),
+        a(Filter, { label: t76.filter }),
         !filter && a(Command, { line: novacron(list2.command, [], { everywhere: true }) })
       ] }),
       a(Table, { name: name2, columns: list2.columns, rows, id: ({ cluster: cluster2, id: id2 }) => `${cluster2}/${id2}`, order: "name", empty: a("p", { children: all.length > 0 && text2.vms.none }) })
     ] })
   ] });
 }
-var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t75.incomplete, children: parts.map(({ name: name2, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
+var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t76.incomplete, children: parts.map(({ name: name2, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
   a(StateIcon, { state: rows ? "warning" : state3 }),
   a("div", { children: [
-    a("h2", { children: `${name2} ${t75.problems[state3]}` }),
-    state3 === "stale" && a("p", { children: t75.stale }),
-    truncated && a("p", { children: t75.truncated(rows?.length ?? 0) }),
-    !rows && a("p", { children: t75.missing(readAt ? clockTime(readAt) : "") }),
+    a("h2", { children: `${name2} ${t76.problems[state3]}` }),
+    state3 === "stale" && a("p", { children: t76.stale }),
+    truncated && a("p", { children: t76.truncated(rows?.length ?? 0) }),
+    !rows && a("p", { children: t76.missing(readAt ? clockTime(readAt) : "") }),
     message && a("p", { children: message })
   ] })
 ] }, name2)) }) : null;
 function Navigation({ parts, current }) {
   const [open2, setOpen] = s(false);
   return a("nav", { class: open2 ? "open" : "", "aria-label": text2.nav.label, children: [
-    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t75.name }) }),
+    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t76.name }) }),
     a("div", { class: "spots", children: [
       a("ul", { children: [VMS, HOSTS2, ALERTS2].map(({ id: id2 }) => a("li", { children: a("a", { href: `/${id2}`, "aria-current": id2 === current ? "page" : void 0, children: text2.pages[id2] }) }, id2)) }),
-      a("ul", { "aria-label": t75.clusters, children: parts.map(({ name: name2, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name2, children: [
+      a("ul", { "aria-label": t76.clusters, children: parts.map(({ name: name2, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name2, children: [
         a(State, { state: state3, word: name2 }),
         " ",
         a("small", { children: rows ? count(rows.length) : text2.states[state3] ?? state3 })
@@ -9008,29 +9054,29 @@ var GROUP = {
 var CreateGroup = () => a(CreateForm, { of: GROUP, children: a("p", { class: "hint older", children: text2.groupActions.planHint }) });
 
 // src/act/group.tsx
-var t76 = text2.groupActions;
+var t77 = text2.groupActions;
 var { title: title2, verbs } = text2.vmActions;
-var changeGroup = (group) => edit({ ...rulesForm(group), title: t76.change(group.name) });
+var changeGroup = (group) => edit({ ...rulesForm(group), title: t77.change(group.name) });
 var templateFields = (template2) => fieldsOf(formOf(templateForm({ spec: { template: template2 } })));
 function Differences({ template: template2, values }) {
   const differing2 = templateFields(template2).filter(({ name: name2, value = "" }) => value !== values[name2]);
-  return a("ul", { class: "differences", "aria-label": t76.changes, children: differing2.map((field) => a("li", { children: field.kind === "file" || field.kind === "secret" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
+  return a("ul", { class: "differences", "aria-label": t77.changes, children: differing2.map((field) => a("li", { children: field.kind === "file" || field.kind === "secret" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
 }
 function needsEdit(_2, edits) {
-  if (!edits.length) throw new Error(t76.unchanged);
+  if (!edits.length) throw new Error(t77.unchanged);
 }
 var NewTemplate = ({ group }) => a(
   EditDialog,
   {
     ...templateForm(group, useFormOptions(group.project)),
-    title: t76.templateTitle(group.name),
-    verb: t76.replace,
+    title: t77.templateTitle(group.name),
+    verb: t77.replace,
     preview: (values) => a(Differences, { template: group.spec.template, values }),
     check: needsEdit,
     children: a("p", { children: [
-      t76.rollout,
+      t77.rollout,
       " ",
-      t76.inPlace
+      t77.inPlace
     ] })
   }
 );
@@ -9042,8 +9088,8 @@ function retryTemplate(group, shown2) {
     await change("PATCH", groupPath(group), { spec, updateMask: "spec.template,spec.healthCheck", etag: group.etag });
   };
   openDialog(
-    a(ActionDialog, { title: t76.retryTitle(group.name), verb: t76.replace, command: () => groupCommand("retry", group), run, children: [
-      a("p", { children: t76.rollout }),
+    a(ActionDialog, { title: t77.retryTitle(group.name), verb: t77.replace, command: () => groupCommand("retry", group), run, children: [
+      a("p", { children: t77.rollout }),
       a(Differences, { template: group.spec.template, values: filled(templateFields(shown2.template), {}) })
     ] })
   );
@@ -9051,7 +9097,7 @@ function retryTemplate(group, shown2) {
 function dismissRollback(group) {
   const run = () => change("PATCH", groupPath(group), { dismissRollback: true, updateMask: "dismissRollback", etag: group.etag });
   openDialog(
-    a(ActionDialog, { title: t76.dismissTitle(group.name), verb: t76.dismiss, command: () => groupCommand("dismiss", group), run, children: a("p", { children: t76.dismissEffect(group.rollback?.keptVm) }) })
+    a(ActionDialog, { title: t77.dismissTitle(group.name), verb: t77.dismiss, command: () => groupCommand("dismiss", group), run, children: a("p", { children: t77.dismissEffect(group.rollback?.keptVm) }) })
   );
 }
 function setCount(group) {
@@ -9061,11 +9107,11 @@ function setCount(group) {
     a(
       ActionDialog,
       {
-        title: t76.scaleTitle(name2),
-        verb: t76.scale,
+        title: t77.scaleTitle(name2),
+        verb: t77.scale,
         fields: [
-          { name: "count", label: t76.count, format: COUNT2.format, hint: t76.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
-          { name: "until", label: t76.duration, ...DURATION, required: true, value: "1h" }
+          { name: "count", label: t77.count, format: COUNT2.format, hint: t77.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
+          { name: "until", label: t77.duration, ...DURATION, required: true, value: "1h" }
         ],
         command: ({ count: count2, until: until2 }) => novacron("vm-group scale", [name2, count2 || "auto"], { project: inProject(project2), until: count2 && until2 }),
         run: (values) => change("POST", `${groupPath(group)}:scale`, request2(values))
@@ -9076,13 +9122,13 @@ function setCount(group) {
 function togglePause(group) {
   const verb2 = group.paused ? "resume" : "pause";
   openDialog(
-    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t76.resumeEffect : t76.pauseEffect(group.counts.vms ?? 0) }) })
+    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t77.resumeEffect : t77.pauseEffect(group.counts.vms ?? 0) }) })
   );
 }
 function toggleProtection2(vm) {
   const verb2 = vm.membership?.protected ? "unprotect" : "protect";
   openDialog(
-    a(ActionDialog, { title: title2(t76[verb2], vm.name), verb: t76[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t76[`${verb2}Effect`] }) })
+    a(ActionDialog, { title: title2(t77[verb2], vm.name), verb: t77[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t77[`${verb2}Effect`] }) })
   );
 }
 function deleteGroup(group) {
@@ -9094,24 +9140,24 @@ function deleteGroup(group) {
         verb: verbs.delete,
         danger: true,
         confirm: group.name,
-        fields: [{ name: "keepVms", label: t76.keepVms, kind: "check" }],
+        fields: [{ name: "keepVms", label: t77.keepVms, kind: "check" }],
         command: ({ keepVms }) => groupCommand("delete", group, { "keep-vms": keepVms === "true" }),
         run: async ({ keepVms }) => {
           await change("DELETE", `${groupPath(group)}?etag=${group.etag}&keepVms=${keepVms === "true"}`);
           navigate("/groups");
         },
-        children: a("p", { children: t76.deleteEffect })
+        children: a("p", { children: t77.deleteEffect })
       }
     )
   );
 }
 
 // src/pages/groups/members.tsx
-var t77 = text2.groups;
+var t78 = text2.groups;
 var VM_COLUMNS = ["state", "host", "use", "address"];
 var ICONS4 = { starting: "starting", healthy: "done", unhealthy: "failed", blocked: "warning", draining: "draining", kept: "rolled_back" };
 var versionOf = ({ membership }) => membership?.templateVersion ?? 0;
-var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t77.protected}` : of2.state }) : null;
+var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t78.protected}` : of2.state }) : null;
 var PROTECT = {
   id: "actions",
   name: text2.operations.actions,
@@ -9122,42 +9168,42 @@ function Members({ group: { project: project2, name: name2, templateVersion = 0 
   const rows = useList(listPath(project2, "vms", `group=${name2}`), "vms", LIVE.kinds);
   const columns7 = [
     ...columnsOf(VM_COLUMNS, useExtras([], VM_COLUMNS)).map((column) => ({ ...column, wide: column.id !== "name" })),
-    { id: "health", name: t77.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
-    { id: "template", name: t77.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t77.version(versionOf(vm), versionOf(vm) !== templateVersion) },
+    { id: "health", name: t78.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
+    { id: "template", name: t78.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t78.version(versionOf(vm), versionOf(vm) !== templateVersion) },
     ...hasRole("operator") ? [PROTECT] : []
   ];
   return a($, { children: [
-    a(Table, { name: t77.parts.vms, columns: columns7, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t77.noVms : text2.vms.loading }) }),
+    a(Table, { name: t78.parts.vms, columns: columns7, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t78.noVms : text2.vms.loading }) }),
     a(Command, { line: novacron("vm list", [], { project: inProject(project2), group: name2 }) })
   ] });
 }
 
 // src/pages/groups/problems.tsx
-var t78 = text2.groups;
+var t79 = text2.groups;
 function problemsOf(group) {
   const { project: project2, name: name2, rollback, message } = group;
   const all = [];
-  if (message) all.push({ title: t78.short(name2), level: "warning", effect: reason(message), actions: link(t78.showVms, `${groupPage(project2, name2)}/vms`) });
+  if (message) all.push({ title: t79.short(name2), level: "warning", effect: reason(message), actions: link(t79.showVms, `${groupPage(project2, name2)}/vms`) });
   if (rollback) {
-    const kept = rollback.keptVm && link(t78.showKept, urlPath`/vms/${project2}/${rollback.keptVm}`);
-    const buttons = hasRole("operator") && [button2(t78.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
-    all.push({ title: t78.rolledBack(name2), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
+    const kept = rollback.keptVm && link(t79.showKept, urlPath`/vms/${project2}/${rollback.keptVm}`);
+    const buttons = hasRole("operator") && [button2(t79.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
+    all.push({ title: t79.rolledBack(name2), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
   }
   return all;
 }
 var Problems2 = ({ groups: groups2 }) => a(Tasks, { tasks: groups2.filter(({ message, rollback }) => message || rollback).slice(0, SHOWN).flatMap(problemsOf).slice(0, SHOWN) });
 
 // src/pages/groups/summary.tsx
-var t79 = text2.groups;
+var t80 = text2.groups;
 var [HOUR, DAY3] = ["3600", "86400"];
-var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY3, label: text2.charts.day }, { value: "604800", label: t79.week }, { value: "2592000", label: text2.charts.month }];
+var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY3, label: text2.charts.day }, { value: "604800", label: t80.week }, { value: "2592000", label: text2.charts.month }];
 var RECENT_MAX2 = 6;
 var Summary2 = ({ group }) => a($, { children: [
   a(Counts, { group }),
   a("div", { class: "two", children: [
     a(Why, { group }),
     a("section", { children: [
-      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t79.recent }) }),
+      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t80.recent }) }),
       a(Activities, { group, most: RECENT_MAX2 })
     ] })
   ] }),
@@ -9170,7 +9216,7 @@ function Counts({ group }) {
   const history2 = useFetch(`${groupPath(group)}/history?sinceSeconds=${period}`, { pollMs: 6e4 }).value;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t79.parts.vms }),
+      a("h2", { children: t80.parts.vms }),
       a(Choices, { name: text2.charts.period, current: period, choices: PERIODS2, choose: (period2) => setQuery({ period: period2 }) })
     ] }),
     history2?.samples ? a(CountChart, { group, history: history2, seconds: Number(period) }) : a("p", { class: "hint", children: history2 ? text2.charts.nothing : text2.footer.connecting })
@@ -9181,74 +9227,74 @@ function CountChart({ group: { spec }, history: history2, seconds: seconds4 }) {
   const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds4 / 2);
   const peak = [...ahead].sort((a6, b) => (b.vms ?? 0) - (a6.vms ?? 0))[0];
   const counts = (all) => all.map(({ at, vms: vms3 }) => ({ at, value: vms3 }));
-  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t79.atLeast(min) }] : [];
+  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t80.atLeast(min) }] : [];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t79.chart,
+        label: t80.chart,
         times: [now3 - seconds4, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
         curves: [
-          { name: t79.healthy, style: "measured", points: counts(samples), step, stairs: true },
-          { name: t79.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
-          { name: t79.expected, style: "ahead", points: counts(ahead), stairs: true }
+          { name: t80.healthy, style: "measured", points: counts(samples), step, stairs: true },
+          { name: t80.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
+          { name: t80.expected, style: "ahead", points: counts(ahead), stairs: true }
         ],
-        levels: [{ value: max, label: t79.atMost(max) }, ...lower],
+        levels: [{ value: max, label: t80.atMost(max) }, ...lower],
         format: decimal
       }
     ),
-    peak && a("p", { children: t79.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
+    peak && a("p", { children: t80.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
   ] });
 }
 function Why({ group }) {
   const why3 = useFetch(`${groupPath(group)}:explain`, { kinds: ["vm group"], pollMs: LIVE.pollMs }).value;
-  const title3 = t79.why((why3 ?? group).desired ?? 0);
+  const title3 = t80.why((why3 ?? group).desired ?? 0);
   return a("section", { children: [
     a("h2", { children: title3 }),
     a("table", { class: "plain reasons", "aria-label": title3, children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { class: "number", children: t79.parts.vms }),
-        a("th", { children: t79.source }),
-        a("th", { children: t79.because })
+        a("th", { class: "number", children: t80.parts.vms }),
+        a("th", { children: t80.source }),
+        a("th", { children: t80.because })
       ] }) }),
       a("tbody", { children: why3?.reasons?.map(({ source, count: vms3, message, decisive }) => a("tr", { class: decisive ? "chosen" : "", children: [
         a("td", { class: "number", children: vms3 === void 0 ? "–" : count(vms3) }),
-        a("td", { children: decisive ? a("b", { children: `${t79.sources[source]} ${t79.decides}` }) : t79.sources[source] }),
+        a("td", { children: decisive ? a("b", { children: `${t80.sources[source]} ${t80.decides}` }) : t80.sources[source] }),
         a("td", { children: message })
       ] }, source)) })
     ] }),
     why3?.notes?.map((note) => a("p", { class: "older", children: `${formatMessage(note)}.` }, note)),
-    a("p", { class: "hint older", children: t79.whyHint })
+    a("p", { class: "hint older", children: t80.whyHint })
   ] });
 }
 function Activities({ group: { activities }, most }) {
-  if (!activities) return a("p", { class: "hint", children: t79.noChanges });
+  if (!activities) return a("p", { class: "hint", children: t80.noChanges });
   return a("ol", { class: "events", children: activities.slice(0, most).map(({ at, message, failure }, index) => a("li", { children: [
     a(Time, { at }),
     a("div", { children: [
       message,
       " ",
-      failure && a(State, { state: "rolled_back", word: t79.failure })
+      failure && a(State, { state: "rolled_back", word: t80.failure })
     ] })
   ] }, index)) });
 }
 
 // src/pages/groups/detail.tsx
-var t80 = text2.groups;
+var t81 = text2.groups;
 var a4 = text2.groupActions;
 var TABS = { summary: Summary2, vms: Members, template: Template, history: Activities };
 var TAB_IDS = Object.keys(TABS);
 function GroupPage({ names: [project2 = "", name2 = "", part] }) {
   const { value: group, error } = useFetch(groupPath({ project: project2, name: name2 }), { ...LIVE, showsError: true });
   const within = [text2.pages.groups ?? "", "/groups"];
-  if (!group) return a(Heading, { title: name2, within, children: placeholderText(error, t80.missing(project2)) });
+  if (!group) return a(Heading, { title: name2, within, children: placeholderText(error, t81.missing(project2)) });
   const { state: state3, summary: summary3, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
   const current = TAB_IDS.find((id2) => id2 === part) ?? "summary";
   const View2 = TABS[current];
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("operator") && a(Actions3, { group }), children: [
-      a(State, { state: ICONS3[state3], word: t80.status(counts.vms ?? 0, summary3) }),
-      a("span", { children: manualCount === void 0 ? t80.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
+      a(State, { state: ICONS3[state3], word: t81.status(counts.vms ?? 0, summary3) }),
+      a("span", { children: manualCount === void 0 ? t81.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -9257,7 +9303,7 @@ function GroupPage({ names: [project2 = "", name2 = "", part] }) {
       costMicrosPerHour && a("span", { children: text2.overview.month(perMonth(costMicrosPerHour)) })
     ] }),
     a(Problems2, { groups: [group] }),
-    a(Tabs, { label: name2, base: groupPage(project2, name2), tabs: TAB_IDS.map((id2) => [id2, t80.parts[id2]]), current }),
+    a(Tabs, { label: name2, base: groupPage(project2, name2), tabs: TAB_IDS.map((id2) => [id2, t81.parts[id2]]), current }),
     a(View2, { group })
   ] });
 }
@@ -9278,27 +9324,27 @@ function factsOf(spec) {
 function Template({ group }) {
   return a("div", { class: "two", children: [
     a("section", { children: [
-      a("h2", { children: `${t80.parts.template}, ${t80.version(group.templateVersion ?? 0)}` }),
+      a("h2", { children: `${t81.parts.template}, ${t81.version(group.templateVersion ?? 0)}` }),
       a(Facts, { of: factsOf(templateForm(group)) }),
       a(Command, { line: groupCommand("get", group) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t80.rules }),
+      a("h2", { children: t81.rules }),
       a(Facts, { of: [...factsOf(rulesForm(group)), [text2.vm.dnsName, group.dnsName]] })
     ] })
   ] });
 }
 
 // src/pages/groups/page.tsx
-var t81 = text2.groups;
+var t82 = text2.groups;
 var c6 = text2.columns;
 var TITLE8 = text2.pages.groups ?? "";
 var NAMES5 = { project: "project", state: "state" };
-var VIEWS = [["", t81.views.all], ["state:growing,shrinking,replacing", t81.views.changing], ["state:short", t81.views.short]];
+var VIEWS = [["", t82.views.all], ["state:growing,shrinking,replacing", t82.views.changing], ["state:short", t82.views.short]];
 function follows({ spec: { target = "", schedule = [], min = 0 } }) {
   const [kind, value = ""] = target.split("=");
-  const load = kind && (kind === "cpu" ? t81.cpuAt(percent(Number(value), 100)) : t81.loadOf(value));
-  return [load, ...schedule].filter(Boolean).join(", ") || t81.always(min);
+  const load = kind && (kind === "cpu" ? t82.cpuAt(percent(Number(value), 100)) : t82.loadOf(value));
+  return [load, ...schedule].filter(Boolean).join(", ") || t82.always(min);
 }
 var template = ({ spec: { template: template2 } }) => [template2.image, text2.forecast.cpus(count(template2.vcpus)), mib(template2.memoryMib)].join(", ");
 var titled3 = (words2) => a("span", { title: words2, children: words2 });
@@ -9308,15 +9354,15 @@ var size3 = ({ counts: { healthy: vms3 = 0 }, desired = 0, spec: { min = 0, max 
     a(Bar, { neutral: true, share: vms3 / (max || 1) }),
     a("i", { style: { left: `${100 * min / (max || 1)}%` } })
   ] }),
-  a("small", { children: t81.bounds(min, max) + (desired === vms3 ? "" : t81.desired(desired)) })
+  a("small", { children: t82.bounds(min, max) + (desired === vms3 ? "" : t82.desired(desired)) })
 ] });
-var COLUMNS14 = [
+var COLUMNS15 = [
   { id: "name", name: c6.name, share: 1.1, sortKey: ({ name: name2 }) => name2, cell: ({ project: project2, name: name2 }) => a("a", { href: groupPage(project2, name2), children: name2 }) },
   { id: "project", name: c6.project, share: 0.8, wide: true, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "vms", name: t81.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
-  { id: "follows", name: t81.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
-  { id: "now", name: t81.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
-  { id: "template", name: t81.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
+  { id: "vms", name: t82.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
+  { id: "follows", name: t82.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
+  { id: "now", name: t82.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
+  { id: "template", name: t82.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
@@ -9336,19 +9382,19 @@ function VmGroups() {
   ] }) }));
   const create7 = hasRole("operator") && a("a", { class: "button main", "data-key": "c", href: "/groups/new", children: text2.groupActions.create });
   return a($, { children: [
-    a(Heading, { title: TITLE8, actions: create7, children: fetched && t81.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
+    a(Heading, { title: TITLE8, actions: create7, children: fetched && t82.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
     a(Problems2, { groups: all }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t81.filter }),
+      a(Filter, { label: t82.filter }),
       a(Choices, { name: c6.state, current: filter, choices: choices2, choose: (q) => setQuery({ q }) }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm-group list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE8, columns: COLUMNS14, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t81.none }) })
+    a(Table, { name: TITLE8, columns: COLUMNS15, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t82.none }) })
   ] });
 }
 
 // src/chart/charts.tsx
-var t82 = text2.charts;
+var t83 = text2.charts;
 var SPAN_MIN = 120;
 var DRAG_MIN_PX = 8;
 var TABLE_ROWS = 10;
@@ -9401,7 +9447,7 @@ function Charts({ charts, period, marks = [], zoom: zoom2 }) {
         class: "charts",
         tabIndex: 0,
         role: "slider",
-        "aria-label": t82.cursor,
+        "aria-label": t83.cursor,
         "aria-valuemin": 0,
         "aria-valuemax": times.length - 1,
         "aria-valuenow": shown2,
@@ -9431,7 +9477,7 @@ var Axis = ({ period, pointed }) => a("div", { class: "time-axis", "aria-hidden"
 function Marks2({ period, marks }) {
   const shown2 = marks.filter(({ at }) => at >= period.from && at <= period.until);
   if (!shown2.length) return null;
-  return a("ul", { class: "time-marks", "aria-label": t82.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t82.mark(label3, clockTime(at * 1e3)), title: t82.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
+  return a("ul", { class: "time-marks", "aria-label": t83.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t83.mark(label3, clockTime(at * 1e3)), title: t83.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
 }
 function ValueTable({ charts, period: { times } }) {
   const [open2, setOpen] = s(false);
@@ -9440,10 +9486,10 @@ function ValueTable({ charts, period: { times } }) {
   const means = (values) => starts.map((start2, row) => values.slice(start2, starts[row + 1])).map((part) => part.reduce((a6, b) => a6 + b) / part.length);
   const columns7 = charts.map((chart) => ({ ...chart, lines: chart.lines.map((line) => ({ ...line, values: means(line.values) })) }));
   return a("details", { class: "values", onToggle: (event) => setOpen(event.currentTarget.open), children: [
-    a("summary", { children: t82.asTable }),
+    a("summary", { children: t83.asTable }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t82.meanFrom }),
+        a("th", { children: t83.meanFrom }),
         charts.map(({ label: label3 }) => a("th", { children: label3 }, label3))
       ] }) }),
       a("tbody", { children: starts.map((start2, row) => a("tr", { children: [
@@ -9455,23 +9501,23 @@ function ValueTable({ charts, period: { times } }) {
 }
 
 // src/chart/usage.tsx
-var t83 = text2.charts;
+var t84 = text2.charts;
 var HOUR2 = "3600";
 var FORECAST = { value: "forecast", label: text2.forecast.title };
 var PERIODS3 = [
-  [HOUR2, t83.hour, 1e4],
-  ["86400", t83.day, 6e4],
-  ["2592000", t83.month, 6e5]
+  [HOUR2, t84.hour, 1e4],
+  ["86400", t84.day, 6e4],
+  ["2592000", t84.month, 6e5]
 ];
 var SLOW_POLL_MS = 6e4;
 var PARTS_MAX = 5;
 var MARKS_MAX = 40;
 var rate = (value) => `${bytes(Math.round(value))}/s`;
 var RESOURCES2 = [
-  { label: t83.cpus, format: decimal, fields: [["cpus", ""]] },
-  { label: t83.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
-  { label: t83.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t83.read], ["diskWrittenBytesPerSecond", t83.written]] },
-  { label: t83.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t83.received], ["sentBytesPerSecond", t83.sent]] }
+  { label: t84.cpus, format: decimal, fields: [["cpus", ""]] },
+  { label: t84.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
+  { label: t84.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t84.read], ["diskWrittenBytesPerSecond", t84.written]] },
+  { label: t84.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t84.received], ["sentBytesPerSecond", t84.sent]] }
 ];
 function useSpan() {
   const [from, until2, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
@@ -9486,21 +9532,21 @@ function Periods({ current, more }) {
     setQuery({ period: period === HOUR2 ? "" : period, from: "", until: "", resource: "" });
     requestAnimationFrame(() => document.activeElement === document.body && document.querySelector(".use [aria-pressed=true]")?.focus());
   };
-  return a(Choices, { name: t83.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
+  return a(Choices, { name: t84.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
 }
 function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, marks, hasForecast }) {
   const until2 = Number(series?.until ?? 0);
   const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
   const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds4), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
-  const zoomed = fixed ? [{ value: "", label: t83.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
+  const zoomed = fixed ? [{ value: "", label: t84.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
   return a("section", { class: "use", children: [
     a("header", { children: [
-      a("h2", { children: t83.title }),
+      a("h2", { children: t84.title }),
       a(Periods, { current: fixed ? "" : String(seconds4), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
-      times.length > 0 && a("small", { class: "wide", children: t83.help })
+      times.length > 0 && a("small", { class: "wide", children: t84.help })
     ] }),
-    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t83.nothing : error ? errorMessage(error) : text2.footer.connecting }),
-    series?.silent?.length ? a("p", { class: "hint", children: t83.silent(series.silent) }) : null
+    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t84.nothing : error ? errorMessage(error) : text2.footer.connecting }),
+    series?.silent?.length ? a("p", { class: "hint", children: t84.silent(series.silent) }) : null
   ] });
 }
 function useMarks(object, span2) {
@@ -9540,7 +9586,7 @@ function areas({ total: total2, parts = [], partCount = 0 }, valueOf) {
     return { name: name2, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
   });
   const rest = samples.map((sample, index) => Math.max(0, lines3.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
-  return partCount > lines3.length ? [...lines3, { name: t83.rest(partCount - lines3.length), style: "rest", values: rest }] : lines3;
+  return partCount > lines3.length ? [...lines3, { name: t84.rest(partCount - lines3.length), style: "rest", values: rest }] : lines3;
 }
 function SharedUsage({ query }) {
   const span2 = useSpan();
@@ -9552,14 +9598,14 @@ function SharedUsage({ query }) {
 }
 
 // src/ui/notes.tsx
-var t84 = text2.notes;
+var t85 = text2.notes;
 var ADDRESS = /(\bhttps?:\/\/[^\s<>"]*[^\s<>".,;:!?)\]'])/i;
 function Notes({ notes, edit: edit2 }) {
   if (!notes && !edit2) return null;
   return a("section", { class: "notes", children: [
     a("header", { children: [
-      a("h2", { children: t84.title }),
-      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t84.edit : t84.add }) })
+      a("h2", { children: t85.title }),
+      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t85.edit : t85.add }) })
     ] }),
     notes && a("p", { children: notes.split(ADDRESS).map(
       (part, index) => index % 2 ? a("a", { href: part, target: "_blank", rel: "noopener noreferrer", children: part }, index) : part
@@ -9568,7 +9614,7 @@ function Notes({ notes, edit: edit2 }) {
 }
 
 // src/pages/hosts/devices.tsx
-var t85 = text2.hostDevices;
+var t86 = text2.hostDevices;
 var path10 = (host) => urlPath`/v1/hosts/${host}/devices`;
 function markCleaned(host, { address: address2, usedBy = "" }, done) {
   const run = async () => {
@@ -9576,58 +9622,58 @@ function markCleaned(host, { address: address2, usedBy = "" }, done) {
     done();
   };
   openDialog(
-    a(ActionDialog, { title: t85.cleanedTitle(address2), verb: t85.cleaned, danger: true, confirm: address2, command: () => novacron("host devices", [host], { cleaned: address2 }), run, children: a("p", { children: t85.cleanedEffect(usedBy) }) })
+    a(ActionDialog, { title: t86.cleanedTitle(address2), verb: t86.cleaned, danger: true, confirm: address2, command: () => novacron("host devices", [host], { cleaned: address2 }), run, children: a("p", { children: t86.cleanedEffect(usedBy) }) })
   );
 }
-var stateOf = ({ vm, problem, usedBy }) => vm || formatMessage(problem) || (usedBy ? t85.usedBy(usedBy) : t85.free);
+var stateOf = ({ vm, problem, usedBy }) => vm || formatMessage(problem) || (usedBy ? t86.usedBy(usedBy) : t86.free);
 var columns4 = (host, done) => [
   { id: "address", name: text2.columns.address, sortKey: ({ address: address2 }) => address2, cell: ({ address: address2 }) => address2 },
-  { id: "kind", name: t85.kind, wide: true, cell: ({ kind }) => kind },
-  { id: "description", name: t85.description, share: 2, wide: true, cell: ({ description, id: id2 }) => description || id2 },
+  { id: "kind", name: t86.kind, wide: true, cell: ({ kind }) => kind },
+  { id: "description", name: t86.description, share: 2, wide: true, cell: ({ description, id: id2 }) => description || id2 },
   { id: "state", name: text2.columns.state, share: 2, cell: (row) => a("span", { title: stateOf(row), children: stateOf(row) }) },
-  { id: "actions", name: text2.operations.actions, cell: (row) => row.usedBy && !row.vm && a(AdminButton, { label: t85.cleaned, act: () => markCleaned(host, row, done) }) }
+  { id: "actions", name: text2.operations.actions, cell: (row) => row.usedBy && !row.vm && a(AdminButton, { label: t86.cleaned, act: () => markCleaned(host, row, done) }) }
 ];
 function Devices({ host }) {
   const { value, refetch } = useFetch(host.status === "ready" ? path10(host.name) : void 0, { showsError: true });
   const offered = value?.devices?.filter(({ kind }) => kind) ?? [];
   if (!offered.length) return null;
   return a("section", { children: [
-    a("h2", { children: t85.title }),
-    a(Table, { secondary: true, name: t85.title, columns: columns4(host.name, refetch), rows: offered, id: ({ address: address2 }) => address2, order: "address" }),
+    a("h2", { children: t86.title }),
+    a(Table, { secondary: true, name: t86.title, columns: columns4(host.name, refetch), rows: offered, id: ({ address: address2 }) => address2, order: "address" }),
     a(Command, { line: novacron("host devices", [host.name]) })
   ] });
 }
 
 // src/pages/hosts/link.tsx
-var t86 = text2.hostNetwork;
+var t87 = text2.hostNetwork;
 var PEERS_MAX = 10;
 function Link({ host }) {
   const { link: link4, networkProblem, unreachablePeers = [] } = useFetch(urlPath`/v1/hosts/${host.name}`, { kinds: ["host link"] }).value ?? host;
   const unreachable = unreachablePeers.slice(0, PEERS_MAX).map(({ host: host2, heardAt }) => a("p", { children: [
     a(HostName, { name: host2 }),
     " ",
-    a("small", { children: heardAt ? [t86.lastHeard, " ", a(Time, { at: heardAt })] : t86.neverHeard })
+    a("small", { children: heardAt ? [t87.lastHeard, " ", a(Time, { at: heardAt })] : t87.neverHeard })
   ] }, host2));
   return a("section", { children: [
-    a("h2", { children: t86.title }),
+    a("h2", { children: t87.title }),
     networkProblem && a("p", { class: "message", children: formatMessage(networkProblem) }),
-    unreachable.length > 0 && a("p", { class: "message", children: t86.unreachable(unreachablePeers.length) }),
+    unreachable.length > 0 && a("p", { class: "message", children: t87.unreachable(unreachablePeers.length) }),
     link4 ? a(
       Facts,
       {
         of: [
-          [t86.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
-          [t86.endpoint, link4.endpoint || t86.behindNat],
+          [t87.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
+          [t87.endpoint, link4.endpoint || t87.behindNat],
           [text2.networks.mtu, link4.mtu],
-          [t86.key, a("code", { children: link4.key })]
+          [t87.key, a("code", { children: link4.key })]
         ]
       }
-    ) : a("p", { class: "hint", children: t86.none })
+    ) : a("p", { class: "hint", children: t87.none })
   ] });
 }
 
 // src/act/network.tsx
-var t87 = text2.networks;
+var t88 = text2.networks;
 var c7 = text2.conversion;
 var PREVIEW_MAX = 50;
 var networkPath = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/networks/${name2}`;
@@ -9637,20 +9683,20 @@ function projectField(projects2) {
 }
 var showCreated = ({ project: project2, name: name2 }) => navigate(networkPage(project2, name2));
 var isOfVlan = (path15) => path15.startsWith("vlan.");
-var createNetwork = () => edit({ kind: "network", title: t87.add, verb: t87.add, only: (path15) => !isOfVlan(path15), done: showCreated });
+var createNetwork = () => edit({ kind: "network", title: t88.add, verb: t88.add, only: (path15) => !isOfVlan(path15), done: showCreated });
 function addVlan() {
   const bridges = [...new Set(hosts.list().flatMap((host) => host.bridges ?? []))].sort();
   edit({
     kind: "network",
-    title: t87.addVlan,
-    verb: t87.addVlan,
+    title: t88.addVlan,
+    verb: t88.addVlan,
     only: (path15) => path15 === "name" || path15 === "project" || isOfVlan(path15),
     adjust: { "vlan.bridge": { required: true, suggestions: bridges }, "vlan.id": { required: true, path: "vlan" } },
     done: showCreated,
-    children: a("p", { children: t87.meanings.vlan })
+    children: a("p", { children: t88.meanings.vlan })
   });
 }
-var changeNetwork = (network) => edit({ kind: "network", object: network, title: t87.changeTitle(network.name) });
+var changeNetwork = (network) => edit({ kind: "network", object: network, title: t88.changeTitle(network.name) });
 function deleteNetwork(network) {
   const { name: name2, project: project2 } = network;
   const run = async () => {
@@ -9658,7 +9704,7 @@ function deleteNetwork(network) {
     navigate("/networks");
   };
   openDialog(
-    a(ActionDialog, { title: t87.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("network delete", [name2], { project: inProject(project2) }), run, children: a("p", { children: t87.deleteEffect }) })
+    a(ActionDialog, { title: t88.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("network delete", [name2], { project: inProject(project2) }), run, children: a("p", { children: t88.deleteEffect }) })
   );
 }
 function Join({ network }) {
@@ -9666,16 +9712,16 @@ function Join({ network }) {
   const all = useNetworks();
   const excluded = new Set([network, ...joined2].map(keyOf2));
   const others = new Map(all?.filter((other) => other.kind === "routed" && !excluded.has(keyOf2(other))).map((other) => [nameIn(project2, other), { project: other.project, name: other.name }]));
-  if (all && !others.size) return a(ActionDialog, { title: t87.joinTitle(name2), verb: t87.join, children: a("p", { children: t87.noOther }) });
+  if (all && !others.size) return a(ActionDialog, { title: t88.joinTitle(name2), verb: t88.join, children: a("p", { children: t88.noOther }) });
   return a(
     ActionDialog,
     {
-      title: t87.joinTitle(name2),
-      verb: t87.join,
-      fields: [{ name: "other", label: t87.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
+      title: t88.joinTitle(name2),
+      verb: t88.join,
+      fields: [{ name: "other", label: t88.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
       command: ({ other }) => novacron("network join", [name2, other], { project: inProject(project2) }),
       run: ({ other = "" }) => change("POST", `${networkPath(network)}:join`, { other: others.get(other) }),
-      children: a("p", { children: t87.joinEffect })
+      children: a("p", { children: t88.joinEffect })
     }
   );
 }
@@ -9686,12 +9732,12 @@ function leave(network, other) {
     a(
       ActionDialog,
       {
-        title: t87.leaveTitle(name2, nameIn(project2, other)),
-        verb: t87.leave,
+        title: t88.leaveTitle(name2, nameIn(project2, other)),
+        verb: t88.leave,
         danger: true,
         command: () => novacron("network leave", [name2, nameIn(project2, other)], { project: inProject(project2) }),
         run: () => change("POST", `${networkPath(network)}:leave`, { other }),
-        children: a("p", { children: t87.leaveEffect })
+        children: a("p", { children: t88.leaveEffect })
       }
     )
   );
@@ -9728,7 +9774,7 @@ function Preview({ conversion: { vms: vms3 = [], separatedProjectCount = 0, sepa
 var convertNat = (project2) => openDialog(a(Convert, { project: project2 }));
 
 // src/pages/hosts/adopt.tsx
-var t88 = text2.adoption;
+var t89 = text2.adoption;
 var Reasons = ({ title: title3, reasons = [] }) => reasons.length ? a($, { children: [
   a("p", { children: title3 }),
   a("ul", { class: "message consequences losses", tabIndex: 0, "aria-label": title3, children: reasons.map((reason2) => a("li", { children: formatMessage(reason2) }, reason2)) })
@@ -9740,25 +9786,25 @@ function Adopt({ host, vm: { uuid, name: foreignName = "" }, done }) {
   const isLossy = Boolean(value?.lost);
   const isPossible = value && !value.obstacles;
   const run = async ({ name: name2, project: project2 }) => {
-    follow(`${t88.verb} ${name2}`, await change("POST", `${path15}:adopt`, { name: name2, project: project2, acceptLosses: isLossy }));
+    follow(`${t89.verb} ${name2}`, await change("POST", `${path15}:adopt`, { name: name2, project: project2, acceptLosses: isLossy }));
     done();
   };
   return a(
     ActionDialog,
     {
-      title: t88.title(foreignName),
-      verb: t88.verb,
+      title: t89.title(foreignName),
+      verb: t89.verb,
       danger: isLossy,
       confirm: isPossible && isLossy ? foreignName : void 0,
       fields: isPossible ? [{ name: "name", label: text2.columns.name, required: true, value: value.name }, projectField(projects2)] : [],
       command: ({ name: name2, project: project2 }) => novacron("vm adopt", name2 ? [host, uuid, name2] : [host, uuid], { project: inProject(project2), "dry-run": !isPossible }),
       run: isPossible ? run : void 0,
       children: [
-        a("p", { children: t88.effect }),
-        value?.spec && a("p", { children: t88.size(value.spec.vcpus ?? 0, mib(value.spec.memoryMib), value.disks?.length ?? 0) }),
+        a("p", { children: t89.effect }),
+        value?.spec && a("p", { children: t89.size(value.spec.vcpus ?? 0, mib(value.spec.memoryMib), value.disks?.length ?? 0) }),
         !value && a("p", { class: error === void 0 ? "hint" : "wrong", children: error === void 0 ? text2.vms.loading : errorMessage(error) }),
-        a(Reasons, { title: t88.obstacles, reasons: value?.obstacles }),
-        a(Reasons, { title: t88.lost, reasons: value?.lost })
+        a(Reasons, { title: t89.obstacles, reasons: value?.obstacles }),
+        a(Reasons, { title: t89.lost, reasons: value?.lost })
       ]
     }
   );
@@ -9766,14 +9812,14 @@ function Adopt({ host, vm: { uuid, name: foreignName = "" }, done }) {
 var adopt2 = (props) => openDialog(a(Adopt, { ...props }));
 
 // src/pages/hosts/unmanaged.tsx
-var t89 = text2.hosts;
+var t90 = text2.hosts;
 function remove2(host, orphan, done) {
   const name2 = orphan.name || orphan.orphan || "";
   openDialog(
     a(
       ActionDialog,
       {
-        title: t89.deleteOrphan(name2),
+        title: t90.deleteOrphan(name2),
         verb: text2.form.delete,
         danger: true,
         confirm: name2,
@@ -9782,7 +9828,7 @@ function remove2(host, orphan, done) {
           await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
-        children: a("p", { children: t89.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
+        children: a("p", { children: t90.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
       }
     )
   );
@@ -9795,8 +9841,8 @@ function Unmanaged({ host }) {
   const foreign = found.value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
-      a("h2", { children: t89.orphans }),
-      a("p", { class: "hint", children: t89.orphansHint }),
+      a("h2", { children: t90.orphans }),
+      a("p", { class: "hint", children: t90.orphansHint }),
       a("table", { class: "plain", children: a("tbody", { children: orphans.map((orphan) => a("tr", { children: [
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
@@ -9805,8 +9851,8 @@ function Unmanaged({ host }) {
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
-      a("h2", { children: t89.foreign }),
-      a("p", { class: "hint", children: t89.foreignHint }),
+      a("h2", { children: t90.foreign }),
+      a("p", { class: "hint", children: t90.foreignHint }),
       a("table", { class: "plain", children: a("tbody", { children: foreign.map((vm) => a("tr", { children: [
         a("td", { children: vm.name }),
         a("td", { children: a(State, { state: vm.running ? "running" : "stopped" }) }),
@@ -9818,25 +9864,25 @@ function Unmanaged({ host }) {
 }
 
 // src/pages/hosts/detail.tsx
-var t90 = text2.hosts;
+var t91 = text2.hosts;
 var o = text2.overview;
-var COLUMNS15 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
+var COLUMNS16 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
 var IN_MENU = ["maintain", "test-wake", "notes", "silence"];
-var HINTS = { restore: t90.restoreHint, check: t90.probeHint };
+var HINTS = { restore: t91.restoreHint, check: t91.probeHint };
 function HostPage({ names: [name2 = ""] }) {
   const host = useHostsWithAllocation().find((row) => row.name === name2);
   const guests = useRows(vms2).filter((vm) => vm.host === name2);
   const showsForecast = useShowsForecast();
   const within = [text2.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name2, within, children: hosts.complete ? t90.missing : text2.footer.connecting });
+  if (!host) return a(Heading, { title: name2, within, children: hosts.complete ? t91.missing : text2.footer.connecting });
   const state3 = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("admin", "cluster") && a(Actions4, { host }), children: [
       a(State, { state: state3 }),
-      a("span", { children: t90.vms(guests.length) })
+      a("span", { children: t91.vms(guests.length) })
     ] }),
-    t90.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t90.meaning[state3] }),
+    t91.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t91.meaning[state3] }),
     host.powerFailure && a("p", { class: "message", children: formatMessage(host.powerFailure) }),
     a("div", { class: showsForecast ? "" : "two", children: [
       a("div", { children: [
@@ -9846,7 +9892,7 @@ function HostPage({ names: [name2 = ""] }) {
       a("div", { children: [
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
-          a("h2", { children: t90.allocated }),
+          a("h2", { children: t91.allocated }),
           a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
           a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
           a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), caption: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
@@ -9854,17 +9900,17 @@ function HostPage({ names: [name2 = ""] }) {
             Facts,
             {
               of: [
-                [t90.node, host.node],
-                [t90.driver, host.driver],
-                [t90.cpu, host.cpu],
-                [t90.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [t91.node, host.node],
+                [t91.driver, host.driver],
+                [t91.cpu, host.cpu],
+                [t91.free, host.freeDiskMib && mib(host.freeDiskMib)],
                 [text2.projects.bridges, host.bridges?.join(", ")],
-                [t90.pools, host.pools?.join(", ")],
+                [t91.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t90.fencing, host.far ? t90.farFencing : t90.fencings[host.fencing ?? ""] ?? host.fencing],
-                [t90.ended, host.ended && (host.ended === "guard" ? t90.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t90.endedBy[host.ended])],
+                [t91.fencing, host.far ? t91.farFencing : t91.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t91.ended, host.ended && (host.ended === "guard" ? t91.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t91.endedBy[host.ended])],
                 [text2.power.reason, host.powerReason],
-                [t90.can, host.capabilities?.join(", ")]
+                [t91.can, host.capabilities?.join(", ")]
               ]
             }
           ),
@@ -9874,7 +9920,7 @@ function HostPage({ names: [name2 = ""] }) {
     ] }),
     a("section", { children: [
       a("h2", { children: text2.pages.vms }),
-      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS15, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t90.empty }) })
+      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS16, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t91.empty }) })
     ] }),
     !isZone(host) && a(Devices, { host }),
     host.status !== "asleep" && a(Unmanaged, { host })
@@ -9915,7 +9961,7 @@ function base64(chunk) {
 }
 
 // src/pages/images/add.tsx
-var t91 = text2.images;
+var t92 = text2.images;
 function AddImage() {
   const id2 = j();
   const [disk2, setDisk] = s();
@@ -9925,138 +9971,138 @@ function AddImage() {
   return a(
     ActionDialog,
     {
-      title: t91.add,
-      verb: disk2 ? t91.upload : t91.addEmpty,
+      title: t92.add,
+      verb: disk2 ? t92.upload : t92.addEmpty,
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "debian" },
-        { name: "project", label: text2.columns.project, hint: t91.projectHint },
+        { name: "project", label: text2.columns.project, hint: t92.projectHint },
         { name: "os", label: text2.devices.os, kind: "select", options: text2.devices.systems, value: "linux" }
       ],
       command: ({ name: name2, project: project2, os }) => novacron("image create", [name2], { ...disk2 && { [isIsoFile(disk2) ? "iso" : "disk"]: disk2.name }, os: os === "windows" && os, project: project2 }),
       run: async ({ name: name2, project: project2, os }) => {
         await dryRun({ method: "POST", path: "/v1/images", body: { name: name2, project: project2 } });
         const uploaded = disk2 && await uploadDisk(disk2, setSent, end.current.signal);
-        await change("POST", "/v1/images", { name: name2, project: project2, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t91.empty, ...uploaded });
+        await change("POST", "/v1/images", { name: name2, project: project2, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t92.empty, ...uploaded });
       },
       children: [
-        a("p", { children: t91.addHint }),
+        a("p", { children: t92.addHint }),
         a("div", { class: "field", children: [
-          a("label", { for: id2, children: t91.disk }),
+          a("label", { for: id2, children: t92.disk }),
           a("input", { id: id2, type: "file", "aria-describedby": `${id2}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
-          a("p", { class: "hint", id: `${id2}-hint`, children: t91.diskHint })
+          a("p", { class: "hint", id: `${id2}-hint`, children: t92.diskHint })
         ] }),
-        disk2 && sent !== void 0 && a(Meter, { label: t91.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
+        disk2 && sent !== void 0 && a(Meter, { label: t92.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
       ]
     }
   );
 }
 
 // src/pages/images/page.tsx
-var t92 = text2.images;
+var t93 = text2.images;
 var c8 = text2.columns;
 function remove3({ id: id2, name: name2, project: project2 }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t92.deleteTitle(name2),
+        title: t93.deleteTitle(name2),
         verb: text2.form.delete,
         danger: true,
         confirm: name2,
         command: () => novacron("image delete", [name2], { project: project2 }),
         run: () => change("DELETE", urlPath`/v1/images/${id2}`),
-        children: a("p", { children: t92.deleteEffect })
+        children: a("p", { children: t93.deleteEffect })
       }
     )
   );
 }
 function retire({ id: id2, name: name2, project: project2 }) {
   openDialog(
-    a(ActionDialog, { title: t92.retireTitle(name2), verb: t92.retire, danger: true, confirm: name2, command: () => novacron("image retire", [name2], { project: project2 }), run: () => change("DELETE", urlPath`/v1/images/${id2}?retire=true`), children: a("p", { children: t92.retireEffect }) })
+    a(ActionDialog, { title: t93.retireTitle(name2), verb: t93.retire, danger: true, confirm: name2, command: () => novacron("image retire", [name2], { project: project2 }), run: () => change("DELETE", urlPath`/v1/images/${id2}?retire=true`), children: a("p", { children: t93.retireEffect }) })
   );
 }
-var COLUMNS16 = [
+var COLUMNS17 = [
   { id: "name", name: c8.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2, retired }) => a($, { children: [
     name2,
     " ",
-    retired && a("small", { children: t92.retired })
+    retired && a("small", { children: t93.retired })
   ] }) },
-  { id: "project", name: c8.project, share: 1, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t92.all },
-  { id: "size", name: t92.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
+  { id: "project", name: c8.project, share: 1, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t93.all },
+  { id: "size", name: t93.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name: name2 }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name2}`)}`, children: vms3 }) },
-  { id: "copies", name: t92.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
-  { id: "origin", name: t92.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
+  { id: "copies", name: t93.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
+  { id: "origin", name: t93.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && !(image.retired && image.vms) && a("button", { type: "button", class: "small danger-text", onClick: () => image.vms ? retire(image) : remove3(image), children: image.vms ? t92.retire : text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && !(image.retired && image.vms) && a("button", { type: "button", class: "small danger-text", onClick: () => image.vms ? retire(image) : remove3(image), children: image.vms ? t93.retire : text2.form.delete })
   }
 ];
 function Images() {
   const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t92.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t93.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t92.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t93.add })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t92.filter }),
+      a(Filter, { label: t93.filter }),
       rows.length === value?.images?.length && a(Command, { line: novacron("image list") })
     ] }),
-    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS16, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t92.none }) })
+    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS17, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t93.none }) })
   ] });
 }
 
 // src/act/address.tsx
-var t93 = text2.addresses;
+var t94 = text2.addresses;
 var path11 = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/addresses/${name2}`;
 var poolPath = (name2) => urlPath`/v1/address-pools/${name2}`;
 var vmField = (project2) => ({ vm: { suggestions: connectedNames(vms2.list(), project2) } });
-var createAddress = () => edit({ kind: "address", title: t93.add, verb: t93.add, adjust: vmField() });
-var moveAddress = (address2) => edit({ kind: "address", object: address2, title: t93.moveTitle(address2.name), verb: t93.move, adjust: vmField(address2.project), children: a("p", { children: t93.moveEffect(address2.ip) }) });
+var createAddress = () => edit({ kind: "address", title: t94.add, verb: t94.add, adjust: vmField() });
+var moveAddress = (address2) => edit({ kind: "address", object: address2, title: t94.moveTitle(address2.name), verb: t94.move, adjust: vmField(address2.project), children: a("p", { children: t94.moveEffect(address2.ip) }) });
 function deleteAddress(address2) {
   const { name: name2, project: project2, ip } = address2;
   openDialog(
-    a(ActionDialog, { title: t93.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("address delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path11(address2)), children: a("p", { children: t93.deleteEffect(ip) }) })
+    a(ActionDialog, { title: t94.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("address delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path11(address2)), children: a("p", { children: t94.deleteEffect(ip) }) })
   );
 }
-var setPool = (pool) => edit({ kind: "address-pool", object: pool, title: pool ? t93.changePool(pool.name) : t93.addPool, children: a("p", { children: t93.poolEffect }) });
+var setPool = (pool) => edit({ kind: "address-pool", object: pool, title: pool ? t94.changePool(pool.name) : t94.addPool, children: a("p", { children: t94.poolEffect }) });
 function deletePool({ name: name2, first, last }) {
   openDialog(
-    a(ActionDialog, { title: t93.deletePool(name2), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name2]), run: () => change("DELETE", poolPath(name2)), children: a("p", { children: t93.rangeOf(first, last) }) })
+    a(ActionDialog, { title: t94.deletePool(name2), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name2]), run: () => change("DELETE", poolPath(name2)), children: a("p", { children: t94.rangeOf(first, last) }) })
   );
 }
 
 // src/pages/networks/head.tsx
-var t94 = text2.networks;
+var t95 = text2.networks;
 var TITLE9 = text2.pages.networks ?? "";
 var Head = ({ tab, about, actions: actions2 }) => a($, { children: [
   a(Heading, { title: TITLE9, actions: actions2, children: about }),
-  a(Tabs, { label: TITLE9, base: "/networks", current: tab, tabs: Object.entries(t94.parts) })
+  a(Tabs, { label: TITLE9, base: "/networks", current: tab, tabs: Object.entries(t95.parts) })
 ] });
 
 // src/pages/networks/addresses.tsx
-var t95 = text2.addresses;
+var t96 = text2.addresses;
 var c9 = text2.columns;
 var TITLE10 = text2.networks.parts.addresses;
 var NAMES6 = { project: "project", name: "name", pool: "pool", vm: "vm" };
-var COLUMNS17 = [
+var COLUMNS18 = [
   { id: "name", name: c9.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "ip", name: t95.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
-  { id: "vm", name: t95.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project: project2, vm }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/network`, children: vm }) },
+  { id: "ip", name: t96.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
+  { id: "vm", name: t96.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project: project2, vm }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/network`, children: vm }) },
   { id: "project", name: c9.project, wide: true, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "pool", name: t95.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
+  { id: "pool", name: t96.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (address2) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t95.move }),
+      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t96.move }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteAddress(address2), children: text2.form.delete })
     ] })
   }
@@ -10067,14 +10113,14 @@ function Addresses() {
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name: name2, ip, vm, project: project2, pool }) => matchesFilter(parts, { words: [name2, ip, vm, project2, pool].join(" "), fields: { project: project2, name: name2, pool, vm } }));
   const selected = selector(parts, NAMES6, all ?? [], rows);
-  const actions2 = hasRole("operator") && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t95.needsPool, onClick: () => createAddress(), children: t95.add });
+  const actions2 = hasRole("operator") && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t96.needsPool, onClick: () => createAddress(), children: t96.add });
   return a($, { children: [
-    a(Head, { tab: "addresses", about: t95.what, actions: actions2 }),
+    a(Head, { tab: "addresses", about: t96.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t95.filter }),
+      a(Filter, { label: t96.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("address list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE10, columns: COLUMNS17, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t95.none }) }),
+    a(Table, { name: TITLE10, columns: COLUMNS18, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t96.none }) }),
     pools && a(Pools, { pools })
   ] });
 }
@@ -10082,29 +10128,29 @@ var toNumber = (ipv4) => ipv4.split(".").reduce((sum2, byte) => sum2 * 256 + Num
 var quotaLabels = ({ quotas = {} }) => Object.fromEntries(Object.entries(quotas).map(([project2, quota]) => [project2, String(quota)]));
 var POOL_COLUMNS = [
   { id: "name", name: c9.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "range", name: t95.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t95.rangeOf(first, last) },
-  { id: "used", name: t95.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
-  { id: "quotas", name: t95.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
+  { id: "range", name: t96.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t96.rangeOf(first, last) },
+  { id: "used", name: t96.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
+  { id: "quotas", name: t96.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (pool) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => setPool(pool), children: text2.vm.change }),
-      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t95.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
+      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t96.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
     ] })
   }
 ];
 var Pools = ({ pools }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: t95.pools }),
-    a(ActionGroup, { children: a(AdminButton, { label: t95.addPool, act: () => setPool() }) })
+    a("h2", { children: t96.pools }),
+    a(ActionGroup, { children: a(AdminButton, { label: t96.addPool, act: () => setPool() }) })
   ] }),
-  a(Table, { secondary: true, name: t95.pools, columns: POOL_COLUMNS, rows: pools, id: ({ name: name2 }) => name2, order: "name", empty: a("p", { children: t95.noPools }) }),
+  a(Table, { secondary: true, name: t96.pools, columns: POOL_COLUMNS, rows: pools, id: ({ name: name2 }) => name2, order: "name", empty: a("p", { children: t96.noPools }) }),
   a(Command, { line: novacron("address pool list") })
 ] });
 
 // src/pages/networks/check.tsx
-var t96 = text2.connection;
+var t97 = text2.connection;
 var STATES3 = { yes: "done", unknown: "warning", no: "refused" };
 var KINDS3 = ["vm", "host", "host link", "network", "firewall", "address", "setting"];
 var POLL_MS8 = 1e4;
@@ -10122,10 +10168,10 @@ function CheckConnection() {
   const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
   const fields2 = [
     project2,
-    { name: "from", label: t96.from, hint: t96.fromHint, required: true, suggestions },
-    { name: "to", label: t96.to, required: true, suggestions },
-    { name: "port", label: t96.port, hint: t96.portHint },
-    { name: "ipv6", label: t96.ipv6, kind: "check" }
+    { name: "from", label: t97.from, hint: t97.fromHint, required: true, suggestions },
+    { name: "to", label: t97.to, required: true, suggestions },
+    { name: "port", label: t97.port, hint: t97.portHint },
+    { name: "ipv6", label: t97.ipv6, kind: "check" }
   ];
   const values = filled(fields2, { ...asked, ...typed });
   const { value, error } = useFetch(questionPath(asked), { kinds: KINDS3, pollMs: POLL_MS8, showsError: true });
@@ -10135,14 +10181,14 @@ function CheckConnection() {
   };
   const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
   return a($, { children: [
-    a(Head, { tab: "check", about: t96.what }),
+    a(Head, { tab: "check", about: t97.what }),
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: [{ id: "", title: "", fields: fields2 }], values, input }),
-        a("div", { class: "buttons", children: a("button", { class: "main", children: t96.verb }) }),
+        a("div", { class: "buttons", children: a("button", { class: "main", children: t97.verb }) }),
         a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
       ] }),
-      a("section", { "aria-label": t96.result, children: [
+      a("section", { "aria-label": t97.result, children: [
         a("div", { role: "status", children: value ? a(Sentence, { explanation: value }) : error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }) }),
         value && a(Checks, { explanation: value })
       ] })
@@ -10152,57 +10198,57 @@ function CheckConnection() {
 var Sentence = ({ explanation: { answer, sentence, source, destination } }) => a("p", { class: "answer", children: [
   a(StateIcon, { state: STATES3[answer] }),
   a("span", { children: [
-    t96.answers[answer],
+    t97.answers[answer],
     ": ",
     sentence,
     ".",
     source && a("small", { children: text2.history.arrow(source, destination) })
   ] })
 ] });
-var Checks = ({ explanation: { checks: checks2 = [] } }) => a("table", { class: "plain checks", "aria-label": t96.checks, children: [
+var Checks = ({ explanation: { checks: checks2 = [] } }) => a("table", { class: "plain checks", "aria-label": t97.checks, children: [
   a("thead", { children: a("tr", { children: [
-    a("th", { children: t96.condition }),
-    a("th", { children: t96.holds }),
-    a("th", { children: t96.reason })
+    a("th", { children: t97.condition }),
+    a("th", { children: t97.holds }),
+    a("th", { children: t97.reason })
   ] }) }),
   a("tbody", { children: checks2.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
     a("td", { children: subject }),
-    a("td", { children: a(State, { state: STATES3[answer], word: t96.answers[answer].toLowerCase() }) }),
+    a("td", { children: a(State, { state: STATES3[answer], word: t97.answers[answer].toLowerCase() }) }),
     a("td", { children: reason2 })
   ] }, subject)) })
 ] });
 
 // src/pages/networks/members.tsx
-var t97 = text2.networks;
+var t98 = text2.networks;
 var c10 = text2.columns;
 var membersOf = (vm) => (vm.nicAddresses ?? []).map((address2) => ({ vm, nic: address2.nic ?? 0, address: address2 }));
 var link3 = ({ vm }) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/network`, children: vm.name });
-var COLUMNS18 = [
+var COLUMNS19 = [
   { id: "name", name: c10.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link3 },
   { id: "state", name: c10.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => a(State, { state: vm.phase }) },
   { id: "project", name: c10.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
-  { id: "network", name: t97.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
-  { id: "ipv4", name: t97.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
-  { id: "ipv6", name: t97.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
-  { id: "mac", name: t97.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
+  { id: "network", name: t98.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
+  { id: "ipv4", name: t98.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
+  { id: "ipv6", name: t98.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
+  { id: "mac", name: t98.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
   { id: "host", name: c10.host, wide: true, sortKey: ({ vm }) => vm.host ?? "", cell: ({ vm }) => vm.host && a(HostName, { name: vm.host }) },
   { id: "labels", name: c10.labels, share: 2, wide: true, cell: ({ vm }) => a(Labels, { labels: vm.spec.labels }) }
 ];
-var only2 = (ids2) => COLUMNS18.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
+var only2 = (ids2) => COLUMNS19.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
 var LAYOUTS = { network: only2("name state ipv4 ipv6 mac host"), vlan: only2("name state mac host labels"), open: only2("name state project network ipv4 labels") };
 var Members2 = ({ name: name2, layout, rows, empty }) => a(Table, { name: name2, columns: LAYOUTS[layout], rows, id: ({ vm, nic }) => `${vm.id} ${nic}`, order: "name", empty: a("p", { children: empty }) });
 
 // src/pages/networks/detail.tsx
-var t98 = text2.networks;
+var t99 = text2.networks;
 var TITLE11 = text2.pages.vms ?? "";
 function NetworkPage({ names: [project2 = "", name2 = ""] }) {
   const { value: network, error } = useFetch(networkPath({ project: project2, name: name2 }), { kinds: ["network", "vm", "setting"], showsError: true });
   const within = [text2.pages.networks ?? "", "/networks"];
-  if (!network) return a(Heading, { title: name2, within, children: placeholderText(error, t98.missing(project2)) });
+  if (!network) return a(Heading, { title: name2, within, children: placeholderText(error, t99.missing(project2)) });
   const { kind, vlan, prefixes: prefixes2, ipv6, routed, mtu } = network;
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("operator") && a(Actions5, { network }), children: [
-      a("span", { children: t98.meanings[kind] }),
+      a("span", { children: t99.meanings[kind] }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -10212,7 +10258,7 @@ function NetworkPage({ names: [project2 = "", name2 = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: text2.vm.what }),
-        a(Facts, { of: [[t98.kind, vlan ? t98.vlanOn(vlan.id, vlan.bridge) : t98.kinds[kind]], [t98.ipv4, prefixes2?.join(", ")], [t98.ipv6, ipv6], [t98.routed, routed?.join(", ")], [t98.mtu, mtu]] }),
+        a(Facts, { of: [[t99.kind, vlan ? t99.vlanOn(vlan.id, vlan.bridge) : t99.kinds[kind]], [t99.ipv4, prefixes2?.join(", ")], [t99.ipv6, ipv6], [t99.routed, routed?.join(", ")], [t99.mtu, mtu]] }),
         a(Command, { line: novacron("network get", [name2], { project: inProject(project2) }) })
       ] }),
       kind === "routed" && a(Joined, { network })
@@ -10223,21 +10269,21 @@ function NetworkPage({ names: [project2 = "", name2 = ""] }) {
 var Actions5 = ({ network }) => a($, { children: [
   a("a", { class: "button", "data-key": "c", href: urlPath`/vms/new?project=${network.project}&network=${network.name}`, children: text2.create.title }),
   !network.vlan && a("button", { type: "button", onClick: () => changeNetwork(network), children: text2.vm.change }),
-  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t98.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
+  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t99.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
 ] });
 function Joined({ network }) {
   const scope = session.get()?.project;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t98.joined }),
-      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t98.join }) })
+      a("h2", { children: t99.joined }),
+      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t99.join }) })
     ] }),
-    !network.joined && a("p", { class: "hint", children: t98.notJoined }),
+    !network.joined && a("p", { class: "hint", children: t99.notJoined }),
     a("ul", { class: "joined", children: network.joined?.map((other) => {
       const name2 = nameIn(network.project, other);
       return a("li", { children: [
         scope && scope !== other.project ? name2 : a("a", { href: networkPage(other.project, other.name), children: name2 }),
-        hasRole("admin") && a(ActionGroup, { label: name2, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t98.leave }) })
+        hasRole("admin") && a(ActionGroup, { label: name2, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t99.leave }) })
       ] }, keyOf2(other));
     }) })
   ] });
@@ -10258,17 +10304,17 @@ function NetworkVms({ network }) {
       a("span", { class: "hint", children: vms2.truncated ? text2.vms.truncated(vms2.size) : text2.vms.count(filter ? new Set(rows.map(({ vm }) => vm)).size : total2, total2) })
     ] }),
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
-    a(Members2, { name: TITLE11, layout: network.vlan ? "vlan" : "network", rows, empty: !vms2.complete ? text2.vms.loading : total2 ? text2.vms.none : t98.noVms })
+    a(Members2, { name: TITLE11, layout: network.vlan ? "vlan" : "network", rows, empty: !vms2.complete ? text2.vms.loading : total2 ? text2.vms.none : t99.noVms })
   ] });
 }
 
 // src/act/firewall.tsx
-var t99 = text2.firewalls;
+var t100 = text2.firewalls;
 var path12 = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/firewalls/${name2}`;
 var SOURCE_VMS = {
   fields: (from) => [
-    { name: "from", label: t99.from, kind: "pairs", format: PAIRS, value: toLines(from?.labels), path: "spec.from" },
-    { name: "fromAll", label: t99.fromAll, kind: "check", value: from && !from.labels ? "true" : "" }
+    { name: "from", label: t100.from, kind: "pairs", format: PAIRS, value: toLines(from?.labels), path: "spec.from" },
+    { name: "fromAll", label: t100.fromAll, kind: "check", value: from && !from.labels ? "true" : "" }
   ],
   read: ({ from, fromAll }) => from?.trim() ? { labels: fromLines(from) } : fromAll ? {} : void 0
 };
@@ -10283,9 +10329,9 @@ var toSpec2 = (v2) => ({
   ports: listOf(v2.ports, "all")
 });
 function check(v2, old = {}) {
-  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t99.notBoth);
-  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t99.emptiedPorts);
-  if (hasSources(old) && !hasSources(toSpec2(v2)) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t99.emptiedSources);
+  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t100.notBoth);
+  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t100.emptiedPorts);
+  if (hasSources(old) && !hasSources(toSpec2(v2)) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t100.emptiedSources);
 }
 function Preview2({ project: project2, spec }) {
   const all = useRows(vms2);
@@ -10293,39 +10339,39 @@ function Preview2({ project: project2, spec }) {
   return a("p", { class: "message fine", children: [
     ruleText(spec),
     " ",
-    !vms2.truncated && t99.preview(selected(spec.to), spec.from && selected(spec.from.labels))
+    !vms2.truncated && t100.preview(selected(spec.to), spec.from && selected(spec.from.labels))
   ] });
 }
 function setFirewall(firewall) {
   edit({
     kind: "firewall",
     object: firewall,
-    title: firewall ? t99.changeTitle(firewall.name) : t99.add,
-    verb: firewall ? text2.form.save : t99.add,
+    title: firewall ? t100.changeTitle(firewall.name) : t100.add,
+    verb: firewall ? text2.form.save : t100.add,
     large: true,
     adjust: FIELDS3,
     check: (values) => check(values, firewall?.spec),
     preview: (values) => a(Preview2, { project: firewall?.project ?? values.project, spec: toSpec2(values) }),
-    children: firewall && a("p", { children: t99.changeEffect })
+    children: firewall && a("p", { children: t100.changeEffect })
   });
 }
 function deleteFirewall(firewall) {
   const { name: name2, project: project2, spec } = firewall;
   openDialog(
-    a(ActionDialog, { title: t99.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("firewall delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path12(firewall)), children: [
+    a(ActionDialog, { title: t100.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("firewall delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path12(firewall)), children: [
       a("p", { children: ruleText(spec) }),
-      a("p", { children: t99.deleteEffect })
+      a("p", { children: t100.deleteEffect })
     ] })
   );
 }
 
 // src/pages/networks/rules.tsx
-var t100 = text2.firewalls;
+var t101 = text2.firewalls;
 var RULES_MAX = 50;
 var NAMES_MAX = 6;
 var Rules2 = ({ firewalls: firewalls2 }) => a($, { children: [
   a("ul", { class: "rules", "aria-label": text2.networks.parts.firewalls, children: firewalls2.slice(0, RULES_MAX).map((firewall) => a(Rule, { firewall }, keyOf2(firewall))) }),
-  firewalls2.length > RULES_MAX && a("p", { class: "hint", children: t100.more(firewalls2.length - RULES_MAX) })
+  firewalls2.length > RULES_MAX && a("p", { class: "hint", children: t101.more(firewalls2.length - RULES_MAX) })
 ] });
 function Rule({ firewall }) {
   const { project: project2, name: name2, spec, protectedVms, sourceVms, unprotectedVms } = firewall;
@@ -10338,18 +10384,18 @@ function Rule({ firewall }) {
       ] }),
       a("p", { children: ruleText(spec) }),
       a("p", { class: "hint", children: [
-        t100.protects,
+        t101.protects,
         " ",
         a(Selected3, { project: project2, labels: spec.to, vms: protectedVms }),
         spec.from && a($, { children: [
-          ` · ${t100.letsIn} `,
+          ` · ${t101.letsIn} `,
           a(Selected3, { project: project2, labels: spec.from.labels, vms: sourceVms })
         ] })
       ] }),
       Boolean(unprotectedVms?.count) && a("p", { class: "hint", children: [
         a(StateIcon, { state: "warning" }),
         " ",
-        t100.unprotected,
+        t101.unprotected,
         " ",
         a(Selected3, { project: project2, labels: spec.to, vms: unprotectedVms })
       ] })
@@ -10361,15 +10407,15 @@ function Rule({ firewall }) {
   ] });
 }
 function Selected3({ project: project2, labels, vms: { count: count2 = 0, names = [] } = {} }) {
-  if (!count2) return a($, { children: t100.noVm });
+  if (!count2) return a($, { children: t101.noVm });
   return a($, { children: [
     names.slice(0, NAMES_MAX).map((name2, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project2}/${name2}/network`, children: name2 })]),
-    count2 > NAMES_MAX && [` ${t100.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project2}`, ...toPairs(labels)].join(" ")}`, children: t100.moreVms(count2 - NAMES_MAX) })]
+    count2 > NAMES_MAX && [` ${t101.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project2}`, ...toPairs(labels)].join(" ")}`, children: t101.moreVms(count2 - NAMES_MAX) })]
   ] });
 }
 
 // src/pages/networks/firewalls.tsx
-var t101 = text2.firewalls;
+var t102 = text2.firewalls;
 function matches(parts, { name: name2, project: project2, spec, protectedVms, sourceVms }) {
   const words2 = [name2, project2, ruleText(spec), ...protectedVms?.names ?? [], ...sourceVms?.names ?? []];
   return matchesFilter(parts, { words: words2.join(" ").toLowerCase(), fields: { project: project2, name: name2 }, labels: spec.to });
@@ -10380,16 +10426,16 @@ function Firewalls() {
   const parts = A(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
   const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
-  const actions2 = hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => setFirewall(), children: t101.add });
+  const actions2 = hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => setFirewall(), children: t102.add });
   return a($, { children: [
-    a(Head, { tab: "firewalls", about: t101.what, actions: actions2 }),
+    a(Head, { tab: "firewalls", about: t102.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t101.filter }),
+      a(Filter, { label: t102.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("firewall list"), [], { selector: selected }) })
     ] }),
     a("section", { children: [
       a("h2", { class: "unseen", children: text2.networks.parts.firewalls }),
-      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t101.none })
+      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t102.none })
     ] }),
     all && a(OpenVms, { firewalls: all, parts })
   ] });
@@ -10409,26 +10455,26 @@ function OpenVms({ firewalls: firewalls2, parts }) {
   const rows = A(() => shown2.flatMap(membersOf), [shown2]);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t101.open }),
+      a("h2", { children: t102.open }),
       a("span", { class: "hint", children: vms2.truncated ? text2.vms.truncated(vms2.size) : vms2.complete && text2.vms.count(shown2.length, open2.length) })
     ] }),
-    a("p", { class: "hint", children: t101.openHint }),
-    a(Members2, { name: t101.open, layout: "open", rows, empty: !vms2.complete ? text2.vms.loading : open2.length ? text2.vms.none : t101.noneOpen })
+    a("p", { class: "hint", children: t102.openHint }),
+    a(Members2, { name: t102.open, layout: "open", rows, empty: !vms2.complete ? text2.vms.loading : open2.length ? text2.vms.none : t102.noneOpen })
   ] });
 }
 
 // src/pages/networks/page.tsx
-var t102 = text2.networks;
+var t103 = text2.networks;
 var c11 = text2.columns;
 var NAMES7 = { project: "project", kind: "kind" };
-var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t102.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
+var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t103.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
 var joined = ({ project: project2, joined: joined2 = [] }) => joined2.map((other) => nameIn(project2, other)).join(", ");
-var COLUMNS19 = [
+var COLUMNS20 = [
   { id: "name", name: c11.name, share: 1.4, sortKey: ({ name: name2 }) => name2, cell: ({ project: project2, name: name2 }) => a("a", { href: networkPage(project2, name2), children: name2 }) },
   { id: "project", name: c11.project, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "kind", name: t102.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t102.kinds[kind] },
-  { id: "prefixes", name: t102.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
-  { id: "joined", name: t102.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
+  { id: "kind", name: t103.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t103.kinds[kind] },
+  { id: "prefixes", name: t103.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
+  { id: "joined", name: t103.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, descending: true, sortKey: ({ vms: vms3 }) => vms3?.count ?? 0, cell: ({ vms: vms3 }) => count(vms3?.count) }
 ];
 function Networks() {
@@ -10439,17 +10485,17 @@ function Networks() {
   );
   const selected = selector(parts, NAMES7, all ?? [], rows);
   const actions2 = hasRole("operator") && a($, { children: [
-    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(), children: t102.addVlan }),
-    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(), children: t102.add })
+    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(), children: t103.addVlan }),
+    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(), children: t103.add })
   ] });
   return a($, { children: [
-    a(Head, { tab: "networks", about: t102.what, actions: actions2 }),
+    a(Head, { tab: "networks", about: t103.what, actions: actions2 }),
     a(Conversions, { projects: projects2 ?? [] }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t102.filter }),
+      a(Filter, { label: t103.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("network list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: t102.parts.networks, columns: COLUMNS19, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t102.none }) })
+    a(Table, { name: t103.parts.networks, columns: COLUMNS20, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t103.none }) })
   ] });
 }
 var isOnHostNat = ({ spec, nicAddresses = [] }) => !spec.rent && Boolean(spec.nics?.some(({ network }, position) => network === "nat" && !nicAddresses.some(({ nic = 0 }) => nic === position)));
@@ -10467,12 +10513,12 @@ function Conversions({ projects: projects2 }) {
 }
 
 // src/pages/operations/turns.tsx
-var t103 = text2.maintenance;
+var t104 = text2.maintenance;
 var sign = ({ step, failed }) => failed ? "failed" : step === "pending" ? "queued" : step === "done" ? "done" : "underway";
-var COLUMNS20 = [
-  { id: "node", name: t103.machine, cell: ({ node }) => node },
+var COLUMNS21 = [
+  { id: "node", name: t104.machine, cell: ({ node }) => node },
   { id: "hosts", name: text2.pages.hosts ?? "", share: 1.5, wide: true, cell: ({ hosts: hosts3 }) => hosts3?.join(", ") },
-  { id: "step", name: t103.step, cell: (row) => a(State, { state: sign(row), word: row.step }) },
+  { id: "step", name: t104.step, cell: (row) => a(State, { state: sign(row), word: row.step }) },
   { id: "message", name: text2.operations.message, share: 3, cell: ({ message }) => a("span", { class: "reason", title: message, children: message }) }
 ];
 function Turns({ operation }) {
@@ -10482,27 +10528,27 @@ function Turns({ operation }) {
   const drained = manual && status2 === "running" ? turns.filter(({ step }) => step === "running") : [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t103.machines }),
-      drained.length > 0 && a(ActionGroup, { children: a(AdminButton, { label: t103.skip, act: () => resume2(operation) }) })
+      a("h2", { children: t104.machines }),
+      drained.length > 0 && a(ActionGroup, { children: a(AdminButton, { label: t104.skip, act: () => resume2(operation) }) })
     ] }),
-    drained.map(({ node = "" }) => a("p", { class: "message", children: t103.reboot(node) }, node)),
-    status2 === "stuck" && a("p", { class: "message", children: t103.stuck }),
-    a(Table, { secondary: true, name: t103.machines, columns: COLUMNS20, rows: turns, id: ({ node = "" }) => node, rowLabel: ({ node = "" }) => node })
+    drained.map(({ node = "" }) => a("p", { class: "message", children: t104.reboot(node) }, node)),
+    status2 === "stuck" && a("p", { class: "message", children: t104.stuck }),
+    a(Table, { secondary: true, name: t104.machines, columns: COLUMNS21, rows: turns, id: ({ node = "" }) => node, rowLabel: ({ node = "" }) => node })
   ] });
 }
 
 // src/pages/operations/detail.tsx
-var t104 = text.operations;
+var t105 = text.operations;
 function hostOf(project2, name2) {
   const vm = name2 && vms2.list().find((vm2) => vm2.name === name2 && vm2.project === project2);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t104.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t105.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t104.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t104.nowOn, wide: true, share: 1.5, cell: ({ project: project2, vm }) => hostOf(project2, vm) },
-  { id: "message", name: t104.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t105.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t105.nowOn, wide: true, share: 1.5, cell: ({ project: project2, vm }) => hostOf(project2, vm) },
+  { id: "message", name: t105.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -10511,7 +10557,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t104.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t105.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -10525,20 +10571,20 @@ function OperationPage({ names: [id2 = ""] }) {
       {
         of: [
           [text.columns.project, operation.project],
-          [t104.class, operation.class],
-          [t104.priority, operation.priority],
-          [t104.failures, operation.failures],
-          [t104.policy, operation.migrationPolicy],
-          [t104.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t104.asked, a(Time, { at: operation.createdAt })],
-          [t104.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t104.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t105.class, operation.class],
+          [t105.priority, operation.priority],
+          [t105.failures, operation.failures],
+          [t105.policy, operation.migrationPolicy],
+          [t105.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t105.asked, a(Time, { at: operation.createdAt })],
+          [t105.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t105.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t104.parts(latest.size) }),
-      a(Table, { secondary: true, name: t104.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t105.parts(latest.size) }),
+      a(Table, { secondary: true, name: t105.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
@@ -10636,62 +10682,62 @@ function PowerSection() {
 }
 
 // src/pages/settings/nodes.tsx
-var t105 = text2.nodes;
+var t106 = text2.nodes;
 function transferLeader({ name: name2 = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t105.leadTitle(name2),
-        verb: t105.lead,
+        title: t106.leadTitle(name2),
+        verb: t106.lead,
         command: () => novacron("cluster transfer-leader", [name2]),
         run: async () => {
           const { leader } = await post("/v1/cluster:transferLeader", { node: name2 });
-          showNotice(t105.leads(leader ?? name2));
+          showNotice(t106.leads(leader ?? name2));
         },
-        children: a("p", { children: t105.leadEffect })
+        children: a("p", { children: t106.leadEffect })
       }
     )
   );
 }
 function remove4({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t105.removeTitle(name2), verb: t105.remove, danger: true, confirm: name2, command: () => novacron("cluster remove", [name2]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name2}`), children: a("p", { children: t105.removeEffect }) })
+    a(ActionDialog, { title: t106.removeTitle(name2), verb: t106.remove, danger: true, confirm: name2, command: () => novacron("cluster remove", [name2]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name2}`), children: a("p", { children: t106.removeEffect }) })
   );
 }
 var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
-var COLUMNS21 = [
+var COLUMNS22 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t105.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
-  { id: "behind", name: t105.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t106.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
+  { id: "behind", name: t106.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
-  { id: "address", name: t105.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
-  { id: "version", name: t105.version, share: 0.7, wide: true, cell: ({ version }) => version },
+  { id: "address", name: t106.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
+  { id: "version", name: t106.version, share: 0.7, wide: true, cell: ({ version }) => version },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
     cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t105.lead }),
-      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t105.remove })
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t106.lead }),
+      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t106.remove })
     ] })
   }
 ];
 function Nodes() {
   const clusterInfo = useCell(cluster);
-  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t105.undrivenHost(node.name ?? "", host, reason2)));
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t106.undrivenHost(node.name ?? "", host, reason2)));
   return a($, { children: [
-    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t105.tolerance(clusterInfo.losable ?? 0) : t105.leaderless }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t106.tolerance(clusterInfo.losable ?? 0) : t106.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
     (clusterInfo?.nodes ?? []).map(
-      ({ name: name2 = "", far }) => far && a("p", { class: "hint", children: t105.far(name2, far.projects ?? []) }, name2)
+      ({ name: name2 = "", far }) => far && a("p", { class: "hint", children: t106.far(name2, far.projects ?? []) }, name2)
     ),
-    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS21, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
+    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS22, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
-      t105.backup,
+      t106.backup,
       " ",
-      a("a", { href: "/access", children: t105.join })
+      a("a", { href: "/access", children: t106.join })
     ] }),
     a(Command, { line: novacron("cluster backup", [], { out: "novacron.backup" }) }),
     a(PowerSection, {})
@@ -10699,21 +10745,21 @@ function Nodes() {
 }
 
 // src/pages/settings/places.tsx
-var t106 = text2.places;
+var t107 = text2.places;
 var PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 var pathOf2 = (kind, name2) => PATHS[kind] + urlPath`/${name2}`;
 var COUNTRIES = { field: { kind: "area" }, show: (codes) => codes.join(" "), parse: (typed) => words(typed.toUpperCase()) };
 var setTerritory = (territory) => edit({
   kind: "territory",
   object: territory,
-  title: territory ? t106.changeTerritory(territory.name) : t106.newTerritory,
+  title: territory ? t107.changeTerritory(territory.name) : t107.newTerritory,
   adjust: { countries: { codec: COUNTRIES } },
-  children: territory && a("p", { children: t106.territoryEffect })
+  children: territory && a("p", { children: t107.territoryEffect })
 });
-var setLocation = (location2) => edit({ kind: "location", object: location2, title: location2 ? t106.changeLocation(location2.name) : t106.newLocation, adjust: { ms: { format: MILLISECONDS } } });
+var setLocation = (location2) => edit({ kind: "location", object: location2, title: location2 ? t107.changeLocation(location2.name) : t107.newLocation, adjust: { ms: { format: MILLISECONDS } } });
 function remove5(kind, name2) {
   openDialog(
-    a(ActionDialog, { title: t106.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron(`${kind} delete`, [name2]), run: () => change("DELETE", pathOf2(kind, name2)), children: a("p", { children: t106.deleteEffect }) })
+    a(ActionDialog, { title: t107.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron(`${kind} delete`, [name2]), run: () => change("DELETE", pathOf2(kind, name2)), children: a("p", { children: t107.deleteEffect }) })
   );
 }
 var columns5 = (kind, set3, own2) => [
@@ -10730,11 +10776,11 @@ var columns5 = (kind, set3, own2) => [
   }
 ];
 var clipped = (all = "") => a("span", { title: all, children: all });
-var TERRITORIES = columns5("territory", setTerritory, [{ id: "countries", name: t106.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
+var TERRITORIES = columns5("territory", setTerritory, [{ id: "countries", name: t107.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
 var LOCATIONS = columns5("location", setLocation, [
-  { id: "at", name: t106.at, wide: true, cell: ({ at }) => at },
+  { id: "at", name: t107.at, wide: true, cell: ({ at }) => at },
   { id: "address", name: text2.columns.address, share: 1.2, wide: true, cell: ({ address: address2 }) => address2 },
-  { id: "trips", name: t106.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t106.roundTrip(from, ms, source)).join(", ")) }
+  { id: "trips", name: t107.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t107.roundTrip(from, ms, source)).join(", ")) }
 ]);
 function Places2() {
   const territories = useFetch(PATHS.territory, { kinds: ["territory"] }).value;
@@ -10742,43 +10788,43 @@ function Places2() {
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t106.territories }),
-        a(ActionGroup, { children: a(AdminButton, { label: t106.newTerritory, act: () => setTerritory() }) })
+        a("h2", { children: t107.territories }),
+        a(ActionGroup, { children: a(AdminButton, { label: t107.newTerritory, act: () => setTerritory() }) })
       ] }),
-      a("p", { class: "hint", children: t106.territoriesHint }),
-      a(Table, { secondary: true, name: t106.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name: name2 }) => name2, empty: territories && a("p", { children: t106.noTerritories }) }),
+      a("p", { class: "hint", children: t107.territoriesHint }),
+      a(Table, { secondary: true, name: t107.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name: name2 }) => name2, empty: territories && a("p", { children: t107.noTerritories }) }),
       a(Command, { line: novacron("territory list") })
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t106.locations }),
-        a(ActionGroup, { children: a(AdminButton, { label: t106.newLocation, act: () => setLocation() }) })
+        a("h2", { children: t107.locations }),
+        a(ActionGroup, { children: a(AdminButton, { label: t107.newLocation, act: () => setLocation() }) })
       ] }),
-      a("p", { class: "hint", children: t106.locationsHint }),
-      a(Table, { secondary: true, name: t106.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name: name2 }) => name2, empty: locations && a("p", { children: t106.noLocations }) }),
+      a("p", { class: "hint", children: t107.locationsHint }),
+      a(Table, { secondary: true, name: t107.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name: name2 }) => name2, empty: locations && a("p", { children: t107.noLocations }) }),
       a(Command, { line: novacron("location list") })
     ] })
   ] });
 }
 
 // src/pages/settings/secrets.tsx
-var t107 = text2.secrets;
-var Lost = () => a(ActionDialog, { title: t107.recovery, verb: "", children: a("p", { class: "wrong", children: t107.lost }) });
+var t108 = text2.secrets;
+var Lost = () => a(ActionDialog, { title: t108.recovery, verb: "", children: a("p", { class: "wrong", children: t108.lost }) });
 function create5(key) {
   const first = !key.version;
   openDialog(
     a(
       ActionDialog,
       {
-        title: first ? t107.create : t107.rotate,
-        verb: first ? t107.create : t107.rotate,
+        title: first ? t108.create : t108.rotate,
+        verb: first ? t108.create : t108.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
           if (!created.recoveryKey) return a(Lost, {});
-          return a(Secret, { title: t107.recovery, hint: t107.recoveryHint, secret: created.recoveryKey });
+          return a(Secret, { title: t108.recovery, hint: t108.recoveryHint, secret: created.recoveryKey });
         },
-        children: a("p", { children: first ? t107.createEffect : t107.rotateEffect })
+        children: a("p", { children: first ? t108.createEffect : t108.rotateEffect })
       }
     )
   );
@@ -10788,12 +10834,12 @@ function unlock() {
     a(
       ActionDialog,
       {
-        title: t107.unlock,
-        verb: t107.unlock,
-        fields: [{ name: "recoveryKey", label: t107.recovery, kind: "secret", required: true }],
+        title: t108.unlock,
+        verb: t108.unlock,
+        fields: [{ name: "recoveryKey", label: t108.recovery, kind: "secret", required: true }],
         command: () => novacron("secret unlock"),
         run: ({ recoveryKey }) => change("POST", "/v1/data-key:unlock", { recoveryKey }),
-        children: a("p", { children: t107.unlockEffect })
+        children: a("p", { children: t108.unlockEffect })
       }
     )
   );
@@ -10807,30 +10853,30 @@ function KeySection() {
   if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
   if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
-    a("p", { class: "hint", children: t107.what }),
+    a("p", { class: "hint", children: t108.what }),
     a(
       Facts,
       {
         of: [
           [text2.columns.state, a(State, { state: key.status })],
-          [t107.version, key.version],
-          [t107.count, key.secrets],
+          [t108.version, key.version],
+          [t108.count, key.secrets],
           [text2.columns.created, a(Time, { at: key.createdAt })]
         ]
       }
     ),
     a("div", { class: "actions below", children: [
-      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t107.unlock }),
-      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t107.rotate : t107.create })
+      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t108.unlock }),
+      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t108.rotate : t108.create })
     ] }),
     a(Command, { line: novacron("secret status") })
   ] });
 }
 
 // src/pages/settings/page.tsx
-var t108 = text2.settings;
+var t109 = text2.settings;
 var TABS2 = { settings: SettingList, nodes: Nodes, secrets: Secrets, places: Places2 };
-var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t108.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
+var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t109.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
 function Settings({ names: [part = "settings"] }) {
   const current = part in TABS2 ? part : "settings";
   const View2 = TABS2[current];
@@ -10843,7 +10889,7 @@ function Settings({ names: [part = "settings"] }) {
 var PLAIN = { field: { kind: "number" }, show: count, input: String, parse: Number };
 var DURATION2 = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
 var SIZE2 = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
-var PERCENT = { field: { format: [/^\d+ ?%?$/, t108.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+var PERCENT = { field: { format: [/^\d+ ?%?$/, t109.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
 var SWITCH2 = { ...PLAIN, field: { kind: "select", options: [["1", text2.merge.on], ["0", text2.merge.off]] }, show: (value) => value ? text2.merge.on : text2.merge.off };
 var MODES = ["off", "advise", "apply"];
 var MODE = { ...PLAIN, field: { kind: "select", options: MODES.map((mode, value) => [String(value), mode]) }, show: (value) => MODES[value] ?? "" };
@@ -10859,7 +10905,7 @@ function set(setting) {
   const unit = unitOf(setting);
   const shown2 = (value2 = "0") => unit.input(Number(value2));
   const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
-  const hint = unit.field.options ? t108.usual(readable({ ...setting, value: defaultValue })) : t108.bounds(shown2(min), shown2(max), shown2(defaultValue));
+  const hint = unit.field.options ? t109.usual(readable({ ...setting, value: defaultValue })) : t109.bounds(shown2(min), shown2(max), shown2(defaultValue));
   openDialog(
     a(
       ActionDialog,
@@ -10867,7 +10913,7 @@ function set(setting) {
         title: name2,
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "value", label: t108.value, ...unit.field, value: shown2(value), hint }],
+        fields: [{ name: "value", label: t109.value, ...unit.field, value: shown2(value), hint }],
         command: ({ value: value2 }) => sent(value2) ? novacron("setting set", [name2, sent(value2)]) : novacron("setting reset", [name2]),
         run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name2}`, sent(value2) ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
@@ -10875,10 +10921,10 @@ function set(setting) {
     )
   );
 }
-var COLUMNS22 = [
+var COLUMNS23 = [
   { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "value", name: t108.value, number: true, share: 0.9, cell: (row) => changed(row) ? a("b", { title: t108.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
-  { id: "meaning", name: t108.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
+  { id: "value", name: t109.value, number: true, share: 0.9, cell: (row) => changed(row) ? a("b", { title: t109.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
+  { id: "meaning", name: t109.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -10892,30 +10938,30 @@ function SettingList() {
   const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t108.filter }),
+      a(Filter, { label: t109.filter }),
       rows.length === value?.settings?.length && a(Command, { line: novacron("setting list") })
     ] }),
-    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS22, rows, id: ({ name: name2 = "" }) => name2, empty: value && a("p", { children: text2.vms.none }) })
+    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS23, rows, id: ({ name: name2 = "" }) => name2, empty: value && a("p", { children: text2.vms.none }) })
   ] });
 }
 
 // src/pages/policies/page.tsx
-var t109 = text2.policies;
-var set2 = (policy) => edit({ kind: "migration-policy", object: policy, title: policy ? t109.change(policy.name ?? "") : t109.add });
+var t110 = text2.policies;
+var set2 = (policy) => edit({ kind: "migration-policy", object: policy, title: policy ? t110.change(policy.name ?? "") : t110.add });
 function remove6({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t109.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("migration-policy delete", [name2]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name2}`), children: a("p", { children: t109.deleteEffect }) })
+    a(ActionDialog, { title: t110.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("migration-policy delete", [name2]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name2}`), children: a("p", { children: t110.deleteEffect }) })
   );
 }
-var COLUMNS23 = [
+var COLUMNS24 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "applies", name: t109.applies, share: 1.8, cell: ({ project: project2, labels }) => a($, { children: [
-    project2 || t109.all,
+  { id: "applies", name: t110.applies, share: 1.8, cell: ({ project: project2, labels }) => a($, { children: [
+    project2 || t110.all,
     " ",
     a(Labels, { labels })
   ] }) },
-  { id: "bandwidth", name: t109.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t109.unlimited },
-  { id: "downtime", name: t109.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
+  { id: "bandwidth", name: t110.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t110.unlimited },
+  { id: "downtime", name: t110.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -10932,12 +10978,12 @@ function Policies3() {
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t109.add }),
-        children: t109.what
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t110.add }),
+        children: t110.what
       }
     ),
     a(SettingsTabs, { current: "policies" }),
-    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS23, rows: value?.migrationPolicies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: value && a("p", { children: t109.none }) }),
+    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS24, rows: value?.migrationPolicies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: value && a("p", { children: t110.none }) }),
     a(Command, { line: novacron("migration-policy list") })
   ] });
 }
@@ -10946,7 +10992,7 @@ function Policies3() {
 var StorageTabs = ({ current }) => session.get()?.project ? null : a(Tabs, { label: text.pages.storage ?? "", base: "/volumes", current, tabs: ["volumes", "pools"].map((id2) => [id2, text.pages[id2] ?? "", `/${id2}`]) });
 
 // src/pages/pools/page.tsx
-var t110 = text2.pools;
+var t111 = text2.pools;
 var used = ({ sizeMib = "0", freeMib }) => freeMib === void 0 || !Number(sizeMib) ? void 0 : 1 - Number(freeMib) / Number(sizeMib);
 var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) : a("span", { class: "full-of", children: [
   a(Bar, { share: share3 }),
@@ -10954,20 +11000,20 @@ var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) 
 ] });
 var columns6 = (guests) => [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "kind", name: t110.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t110.silent(silentFor) }) : t110.kinds[kind] ?? kind },
-  { id: "used", name: t110.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t110.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t110.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t110.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t110.allocatedHint, children: mib(bookedMib) }) },
+  { id: "kind", name: t111.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t111.silent(silentFor) }) : t111.kinds[kind] ?? kind },
+  { id: "used", name: t111.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t111.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t111.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t111.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t111.allocatedHint, children: mib(bookedMib) }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name: name2 }) => guests.get(name2) ?? 0, cell: ({ name: name2 }) => guests.get(name2) ?? 0 },
   {
     id: "hosts",
-    name: t110.reached,
+    name: t111.reached,
     share: 3,
     wide: true,
     sortKey: ({ hosts: hosts3 = [] }) => hosts3.length,
     cell: ({ hosts: hosts3 = [] }) => a("span", { class: "reason", title: hosts3.join(", "), children: [
-      t110.hosts(hosts3.length),
+      t111.hosts(hosts3.length),
       " ",
       hosts3.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
@@ -10981,21 +11027,21 @@ function Pools2() {
   const guests = /* @__PURE__ */ new Map();
   for (const { spec } of useRows(vms2)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return a($, { children: [
-    a(Heading, { title: text2.pages.pools ?? "", children: t110.what }),
+    a(Heading, { title: text2.pages.pools ?? "", children: t111.what }),
     a(StorageTabs, { current: "pools" }),
-    a(Table, { name: text2.pages.pools ?? "", columns: columns6(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t110.none }) }),
+    a(Table, { name: text2.pages.pools ?? "", columns: columns6(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t111.none }) }),
     a(Command, { line: novacron("pool list") })
   ] });
 }
 
 // src/pages/projects/limits.tsx
-var t111 = text2.projects;
+var t112 = text2.projects;
 var rentOffers = (providers2) => ({
   fields: (offers2) => providers2.flatMap((provider) => {
     const offer2 = offers2?.find((offer3) => offer3.provider === provider);
     return [
-      { name: `vm ${provider}`, label: t111.rentVm(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.vmPriceMaxMicrosPerHour ?? "0") : "" },
-      { name: `all ${provider}`, label: t111.rentAll(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.priceMaxMicrosPerHour ?? "0") : "" }
+      { name: `vm ${provider}`, label: t112.rentVm(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.vmPriceMaxMicrosPerHour ?? "0") : "" },
+      { name: `all ${provider}`, label: t112.rentAll(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.priceMaxMicrosPerHour ?? "0") : "" }
     ];
   }),
   read(values, before) {
@@ -11014,49 +11060,49 @@ function Limits({ project: project2 }) {
   if (!value && error === void 0) return null;
   const offered = project2.offers?.providers?.map(({ provider = "" }) => provider) ?? [];
   const providers2 = [.../* @__PURE__ */ new Set([...(value?.providers ?? []).map(({ name: name2 = "" }) => name2), ...offered])];
-  return a(EditDialog, { kind: "project", object: project2, title: t111.limitsTitle(project2.name), only: isLimit, adjust: { "offers.providers": { control: rentOffers(providers2) } }, children: a("p", { children: t111.emptyHint }) });
+  return a(EditDialog, { kind: "project", object: project2, title: t112.limitsTitle(project2.name), only: isLimit, adjust: { "offers.providers": { control: rentOffers(providers2) } }, children: a("p", { children: t112.emptyHint }) });
 }
 var changeLimits = (project2) => openDialog(a(Limits, { project: project2 }));
 
 // src/pages/projects/locks.tsx
-var t112 = text2.locks;
+var t113 = text2.locks;
 function release({ name: name2 = "", project: project2, fence, owner = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t112.releaseTitle(name2),
-        verb: t112.release,
+        title: t113.releaseTitle(name2),
+        verb: t113.release,
         danger: true,
         command: () => novacron("lock release", [name2, fence], { project: inProject(project2) }),
         run: () => change("POST", urlPath`/v1/projects/${project2}/locks/${name2}` + ":release", { fence }),
-        children: a("p", { children: t112.releaseEffect(owner) })
+        children: a("p", { children: t113.releaseEffect(owner) })
       }
     )
   );
 }
-var COLUMNS24 = [
+var COLUMNS25 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "owner", name: t112.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t112.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
-  { id: "waiters", name: t112.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
+  { id: "owner", name: t113.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t113.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
+  { id: "waiters", name: t113.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t112.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t113.release })
   }
 ];
 function Locks({ project: project2 }) {
   const locks = useFetch(urlPath`/v1/projects/${project2}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
-    a("h2", { children: t112.title }),
-    a(Table, { secondary: true, name: t112.title, columns: COLUMNS24, rows: locks, id: ({ name: name2 = "" }) => name2, order: "name" })
+    a("h2", { children: t113.title }),
+    a(Table, { secondary: true, name: t113.title, columns: COLUMNS25, rows: locks, id: ({ name: name2 = "" }) => name2, order: "name" })
   ] });
 }
 
 // src/pages/projects/detail.tsx
-var t113 = text2.projects;
+var t114 = text2.projects;
 var KINDS4 = [
   ["vms", text2.pages.vms ?? "", count],
   ["vcpus", text2.columns.cpus, count],
@@ -11070,42 +11116,42 @@ function remove7(name2) {
     navigate("/projects");
   };
   openDialog(
-    a(ActionDialog, { title: t113.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("project delete", [name2]), run, children: a("p", { children: t113.deleteEffect }) })
+    a(ActionDialog, { title: t114.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("project delete", [name2]), run, children: a("p", { children: t114.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name2 = ""] }) {
   const { value: project2, error } = useFetch(urlPath`/v1/projects/${name2}`, { kinds: ["project", "vm"], pollMs: 6e4, showsError: true });
   const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project2) return a(Heading, { title: name2, within, children: placeholderText(error, t113.missing) });
+  if (!project2) return a(Heading, { title: name2, within, children: placeholderText(error, t114.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project2;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name2);
   const actions2 = hasRole("admin", "cluster") && a($, { children: [
-    a("button", { type: "button", onClick: () => changeLimits(project2), children: t113.limits }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(project2.vms), title: project2.vms ? t113.notEmpty : void 0, onClick: () => remove7(name2), children: text2.form.delete })
+    a("button", { type: "button", onClick: () => changeLimits(project2), children: t114.limits }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(project2.vms), title: project2.vms ? t114.notEmpty : void 0, onClick: () => remove7(name2), children: text2.form.delete })
   ] });
   return a($, { children: [
     a(Heading, { title: name2, within, actions: actions2, children: a("a", { href: `/vms?q=${encodeURIComponent(`project:${name2}`)}`, children: text2.hosts.vms(project2.vms ?? 0) }) }),
     a(Notes, { notes: project2.description, edit: hasRole("admin", "cluster") ? () => editProjectNotes(project2) : void 0 }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t113.uses }),
-        KINDS4.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t113.noLimit(format2(usage[field])) }, field))
+        a("h2", { children: t114.uses }),
+        KINDS4.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t114.noLimit(format2(usage[field])) }, field))
       ] }),
       a("section", { children: [
-        a("h2", { children: t113.offers }),
-        a("p", { class: "hint", children: t113.offersHint }),
+        a("h2", { children: t114.offers }),
+        a("p", { class: "hint", children: t114.offersHint }),
         a(
           Facts,
           {
             of: [
-              [t113.isolated, project2.isolated && text2.vm.yes],
-              [t113.requiresEncryption, project2.requiresEncryption && text2.vm.yes],
-              [t113.diskLimits, diskRates(project2.diskLimits)],
-              [t113.bridges, offers2.bridges?.join(", ")],
+              [t114.isolated, project2.isolated && text2.vm.yes],
+              [t114.requiresEncryption, project2.requiresEncryption && text2.vm.yes],
+              [t114.diskLimits, diskRates(project2.diskLimits)],
+              [t114.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
-              [t113.hostLabels, offers2.hostLabels?.join(", ")],
-              [text2.pages.providers ?? "", offers2.providers?.map((offer2) => t113.rent(offer2.provider ?? "", perHour(offer2.priceMaxMicrosPerHour))).join(", ")]
+              [t114.hostLabels, offers2.hostLabels?.join(", ")],
+              [text2.pages.providers ?? "", offers2.providers?.map((offer2) => t114.rent(offer2.provider ?? "", perHour(offer2.priceMaxMicrosPerHour))).join(", ")]
             ]
           }
         )
@@ -11127,16 +11173,16 @@ function ProjectPage({ names: [name2 = ""] }) {
 }
 
 // src/pages/projects/page.tsx
-var t114 = text2.projects;
+var t115 = text2.projects;
 var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
-var COLUMNS25 = [
+var COLUMNS26 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2, description }) => a("a", { href: urlPath`/projects/${name2}`, title: firstLine(description), children: name2 }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
   { id: "cpus", name: text2.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
   { id: "memory", name: text2.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
   { id: "disk", name: text2.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
 ];
-var create6 = () => edit({ kind: "project", title: t114.add, verb: t114.add, children: a("p", { children: t114.what }) });
+var create6 = () => edit({ kind: "project", title: t115.add, verb: t115.add, children: a("p", { children: t115.what }) });
 function Projects() {
   const { value } = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
   return a($, { children: [
@@ -11144,31 +11190,31 @@ function Projects() {
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create6, children: t114.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create6, children: t115.add })
       }
     ),
-    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS25, rows: value?.projects ?? [], id: ({ name: name2 = "" }) => name2, order: "name" }),
+    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS26, rows: value?.projects ?? [], id: ({ name: name2 = "" }) => name2, order: "name" }),
     a(Command, { line: novacron("project list") })
   ] });
 }
 
 // src/act/provider.tsx
-var t115 = text2.providers;
+var t116 = text2.providers;
 var path13 = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
 var dollars = (micros2 = "0") => String(Number(micros2) / 1e6);
 var FIELDS4 = { proxyPassword: { kind: "secret" } };
-var addProvider = () => edit({ kind: "provider", title: t115.add, verb: t115.add, adjust: FIELDS4, children: a("p", { children: t115.addEffect }) });
-var changeProvider = (provider) => edit({ kind: "provider", object: provider, title: t115.changeTitle(provider.name ?? ""), adjust: { ...FIELDS4, regions: { hint: t115.changeRegionsHint } }, children: a("p", { children: t115.changeEffect }) });
+var addProvider = () => edit({ kind: "provider", title: t116.add, verb: t116.add, adjust: FIELDS4, children: a("p", { children: t116.addEffect }) });
+var changeProvider = (provider) => edit({ kind: "provider", object: provider, title: t116.changeTitle(provider.name ?? ""), adjust: { ...FIELDS4, regions: { hint: t116.changeRegionsHint } }, children: a("p", { children: t116.changeEffect }) });
 function adjustPrices(provider) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t115.adjustTitle(provider.name ?? ""),
+        title: t116.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "percent", label: t115.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t115.percentHint }],
+        fields: [{ name: "percent", label: t116.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t116.percentHint }],
         command: ({ percent: percent3 }) => novacron("price adjust", [provider.name], { percent: percent3 }),
         run: ({ percent: percent3 }) => change("POST", `${path13(provider)}:adjustPrices`, { percent: Number(percent3) })
       }
@@ -11180,19 +11226,19 @@ function setCurrency({ code, dollarMicros }) {
     a(
       ActionDialog,
       {
-        title: t115.currency,
+        title: t116.currency,
         edits: true,
         verb: text2.form.save,
         fields: [
-          { name: "code", label: t115.code, required: true, value: code, hint: t115.codeHint },
-          { name: "dollar", label: t115.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t115.dollarHint, path: "dollarMicros" }
+          { name: "code", label: t116.code, required: true, value: code, hint: t116.codeHint },
+          { name: "dollar", label: t116.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t116.dollarHint, path: "dollarMicros" }
         ],
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros(dollar) });
           setPriceCurrency(code2.toUpperCase());
         },
-        children: a("p", { children: t115.currencyEffect })
+        children: a("p", { children: t116.currencyEffect })
       }
     )
   );
@@ -11202,10 +11248,10 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
     a(
       ActionDialog,
       {
-        title: t115.priceTitle(machine),
+        title: t116.priceTitle(machine),
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "price", label: t115.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t115.priceHint, path: "priceMicrosPerHour" }],
+        fields: [{ name: "price", label: t116.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t116.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price }) => novacron("price set", [`${provider}/${region}/${machine}`, price ? `${price}/h` : "none"]),
         run: ({ price }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros(price) })
       }
@@ -11219,7 +11265,7 @@ function mapImage(provider, mapped) {
   edit({
     kind: "mapped-image",
     object: mapped && { ...mapped, provider: name2 },
-    title: mapped ? t115.remapTitle(mapped.image ?? "", mapped.region ?? "") : t115.mapTitle(name2),
+    title: mapped ? t116.remapTitle(mapped.image ?? "", mapped.region ?? "") : t116.mapTitle(name2),
     adjust: { provider: { options: [[name2, name2]] }, region: { options: regionsOf(provider) } }
   });
 }
@@ -11228,12 +11274,12 @@ function unmapImage(provider, { image = "", region = "" }) {
     a(
       ActionDialog,
       {
-        title: t115.unmapTitle(image, region),
+        title: t116.unmapTitle(image, region),
         verb: text2.prices.remove,
         danger: true,
         command: () => novacron("provider map-image", [provider.name, image], { region, id: "none" }),
         run: () => change("POST", `${path13(provider)}:mapImage`, { image, region }),
-        children: a("p", { children: t115.unmapEffect })
+        children: a("p", { children: t116.unmapEffect })
       }
     )
   );
@@ -11256,7 +11302,7 @@ function UploadImage({ provider }) {
       verb: text2.images.upload,
       fields: [
         { name: "image", label: text2.columns.image, kind: "select", required: true, options, value: options[0]?.[0] },
-        { name: "region", label: t115.region, kind: "select", required: true, options: regions, value: regions[0]?.[0] }
+        { name: "region", label: t116.region, kind: "select", required: true, options: regions, value: regions[0]?.[0] }
       ],
       command: ({ image, region }) => novacron("provider upload-image", [name2, image], { region }),
       run,
@@ -11268,89 +11314,89 @@ var uploadImage = (provider) => openDialog(a(UploadImage, { provider }));
 function confirmProvider(provider) {
   const name2 = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t115.confirmTitle(name2), verb: t115.confirm, danger: true, confirm: name2, command: () => novacron("provider confirm", [name2]), run: () => change("POST", `${path13(provider)}:confirm`), children: a("p", { children: t115.confirmEffect }) })
+    a(ActionDialog, { title: t116.confirmTitle(name2), verb: t116.confirm, danger: true, confirm: name2, command: () => novacron("provider confirm", [name2]), run: () => change("POST", `${path13(provider)}:confirm`), children: a("p", { children: t116.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name2 = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path13(provider));
-    showNotice(t115.removed(name2));
+    showNotice(t116.removed(name2));
     navigate("/providers");
   };
   openDialog(
-    a(ActionDialog, { title: t115.removeTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("provider delete", [name2]), run, children: a("p", { children: t115.removeEffect }) })
+    a(ActionDialog, { title: t116.removeTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("provider delete", [name2]), run, children: a("p", { children: t116.removeEffect }) })
   );
 }
 
 // src/pages/providers/detail.tsx
-var t116 = text2.providers;
+var t117 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t116.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t116.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t117.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t117.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "types", name: t116.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
-  { id: "priced", name: t116.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
+  { id: "types", name: t117.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
+  { id: "priced", name: t117.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t116.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t117.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
-    a("small", { children: [arm && "ARM", shared && t116.shared].filter(Boolean).join(", ") })
+    a("small", { children: [arm && "ARM", shared && t117.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t116.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "region", name: t117.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
   { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t116.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t116.unknown },
-  { id: "month", name: t116.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
+  { id: "cost", name: t117.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t117.unknown },
+  { id: "month", name: t117.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer2) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer2), children: t116.setPrice })
+    cell: (offer2) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer2), children: t117.setPrice })
   }
 ];
 function ProviderPage({ names: [name2 = ""] }) {
   const { value: provider, error } = useFetch(urlPath`/v1/providers/${name2}`, { kinds: ["provider", "region", "vm"], pollMs: 6e4, showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name2, within, children: placeholderText(error, t116.missing) });
+  if (!provider) return a(Heading, { title: name2, within, children: placeholderText(error, t117.missing) });
   const cost2 = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("admin", "cluster") && a(Actions6, { provider }), children: [
       a(State, { state: provider.status }),
-      a("span", { children: t116.total(perHour(cost2), perMonth(cost2)) })
+      a("span", { children: t117.total(perHour(cost2), perMonth(cost2)) })
     ] }),
     provider.message && a("p", { class: "message", children: provider.message }),
     a("div", { class: "two", children: [
       a("div", { children: [
         a("section", { children: [
-          a("h2", { children: t116.limits }),
-          a(Meter, { label: t116.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
+          a("h2", { children: t117.limits }),
+          a(Meter, { label: t117.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
           a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
         ] }),
         a(BudgetSection, { budget: provider.budget })
       ] }),
       a("section", { children: [
-        a("h2", { children: t116.account }),
+        a("h2", { children: t117.account }),
         a(
           Facts,
           {
             of: [
-              [t116.kind, provider.kind],
+              [t117.kind, provider.kind],
               [text2.columns.name, provider.account],
-              [t116.machines, count(provider.machines)],
-              [t116.foreign, provider.foreign],
-              [t116.endpoint, provider.endpoint],
-              [t116.percent, provider.pricePercent && `${provider.pricePercent} %`],
-              [t116.entered, a(Time, { at: provider.credentialsAt })]
+              [t117.machines, count(provider.machines)],
+              [t117.foreign, provider.foreign],
+              [t117.endpoint, provider.endpoint],
+              [t117.percent, provider.pricePercent && `${provider.pricePercent} %`],
+              [t117.entered, a(Time, { at: provider.credentialsAt })]
             ]
           }
         )
       ] })
     ] }),
     a("section", { children: [
-      a("h2", { children: t116.zones }),
-      a(Table, { secondary: true, name: t116.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a("h2", { children: t117.zones }),
+      a(Table, { secondary: true, name: t117.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Images2, { provider }),
     a(Offers, { name: name2 }),
@@ -11359,16 +11405,16 @@ function ProviderPage({ names: [name2 = ""] }) {
 }
 function Actions6({ provider }) {
   return a($, { children: [
-    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t116.confirm }),
-    a("button", { type: "button", onClick: () => changeProvider(provider), children: t116.change }),
-    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t116.adjust }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t116.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
+    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t117.confirm }),
+    a("button", { type: "button", onClick: () => changeProvider(provider), children: t117.change }),
+    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t117.adjust }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t117.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
   ] });
 }
 var imageColumns = (provider) => [
   { id: "image", name: text2.columns.image, sortKey: ({ image = "" }) => image, cell: ({ image }) => image },
-  { id: "region", name: t116.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
-  { id: "called", name: t116.called, share: 2, wide: true, cell: ({ called }) => called },
+  { id: "region", name: t117.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "called", name: t117.called, share: 2, wide: true, cell: ({ called }) => called },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -11382,11 +11428,11 @@ var Images2 = ({ provider }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: text2.pages.images }),
     a(ActionGroup, { children: [
-      a(AdminButton, { label: t116.map, act: () => mapImage(provider) }),
+      a(AdminButton, { label: t117.map, act: () => mapImage(provider) }),
       a(AdminButton, { label: text2.imageUpload.verb, act: () => uploadImage(provider) })
     ] })
   ] }),
-  a(Table, { secondary: true, name: text2.pages.images ?? "", columns: imageColumns(provider), rows: provider.images ?? [], id: ({ image, region }) => `${region}/${image}`, order: "image", empty: a("p", { children: t116.noImages }) })
+  a(Table, { secondary: true, name: text2.pages.images ?? "", columns: imageColumns(provider), rows: provider.images ?? [], id: ({ image, region }) => `${region}/${image}`, order: "image", empty: a("p", { children: t117.noImages }) })
 ] });
 function Offers({ name: name2 }) {
   const [vcpus, setVcpus] = s("2");
@@ -11396,34 +11442,34 @@ function Offers({ name: name2 }) {
   const { value } = useFetch(`${urlPath`/v1/providers/${name2}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t116.offers }),
+      a("h2", { children: t117.offers }),
       a("label", { children: [
         text2.columns.cpus,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: vcpus, onInput: (event) => setVcpus(event.currentTarget.value) })
       ] }),
       a("label", { children: [
-        t116.gib,
+        t117.gib,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { secondary: true, name: t116.offers, columns: columns7, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t116.noOffers }) })
+    a(Table, { secondary: true, name: t117.offers, columns: columns7, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t117.noOffers }) })
   ] });
 }
 
 // src/pages/providers/page.tsx
-var t117 = text2.providers;
+var t118 = text2.providers;
 var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
-var COLUMNS26 = [
+var COLUMNS27 = [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => a("a", { href: urlPath`/providers/${name2}`, children: name2 }) },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "kind", name: t117.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t117.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "kind", name: t118.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t118.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
   { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t117.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
-  { id: "month", name: t117.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t117.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
+  { id: "cost", name: t118.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
+  { id: "month", name: t118.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
+  { id: "most", name: t118.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
 ];
 function Providers() {
   const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
@@ -11438,35 +11484,35 @@ function Providers() {
         title: text2.pages.providers ?? "",
         actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
-            t117.currency,
+            t118.currency,
             ": ",
             currency.code
           ] }),
-          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t117.add })
+          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t118.add })
         ] }),
-        children: rows.length > 0 && t117.total(perHour(total2), perMonth(total2))
+        children: rows.length > 0 && t118.total(perHour(total2), perMonth(total2))
       }
     ),
     key && key.status !== "ready" && a("p", { class: "message", children: [
-      t117.key[key.status ?? ""],
+      t118.key[key.status ?? ""],
       " ",
-      a("a", { href: "/settings/secrets", children: t117.keyLink })
+      a("a", { href: "/settings/secrets", children: t118.keyLink })
     ] }),
-    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS26, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t117.none }) }),
+    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS27, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t118.none }) }),
     a(Command, { line: novacron("provider list") })
   ] });
 }
 
 // src/act/standby.tsx
-var t118 = text2.recovery;
+var t119 = text2.recovery;
 var path14 = (project2) => urlPath`/v1/projects/${project2}/standby`;
 function setStandby(standby) {
   edit({
     kind: "standby",
     object: standby,
-    title: standby ? t118.changeTitle(standby.project ?? "") : t118.add,
+    title: standby ? t119.changeTitle(standby.project ?? "") : t119.add,
     adjust: { to: { suggestions: [] }, leaseSeconds: { when: ({ witness }) => Boolean(witness?.trim()) } },
-    children: a("p", { children: t118.setEffect })
+    children: a("p", { children: t119.setEffect })
   });
 }
 function confirmStandby({ project: project2 = "", outbound }) {
@@ -11478,32 +11524,32 @@ function confirmStandby({ project: project2 = "", outbound }) {
 }
 function rehearse({ project: project2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t118.rehearseTitle(project2), verb: t118.rehearse, command: () => novacron("standby rehearse", [project2]), run: () => change("POST", `${path14(project2)}:rehearse`), children: a("p", { children: t118.rehearseEffect }) })
+    a(ActionDialog, { title: t119.rehearseTitle(project2), verb: t119.rehearse, command: () => novacron("standby rehearse", [project2]), run: () => change("POST", `${path14(project2)}:rehearse`), children: a("p", { children: t119.rehearseEffect }) })
   );
 }
 function switchOver({ project: project2 = "", outbound }) {
   const site = outbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: `${t118.switchOver(site)}?`, verb: t118.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project2]), run: () => change("POST", `${path14(project2)}:switchOver`), children: a("p", { children: t118.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
+    a(ActionDialog, { title: `${t119.switchOver(site)}?`, verb: t119.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project2]), run: () => change("POST", `${path14(project2)}:switchOver`), children: a("p", { children: t119.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
   );
 }
 function failOver({ project: project2 = "", inbound }, loss) {
   const site = inbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: t118.failOverTitle(site), verb: t118.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project2], { "source-is-off": true }), run: () => change("POST", `${path14(project2)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t118.failOverEffect(site, loss) }) })
+    a(ActionDialog, { title: t119.failOverTitle(site), verb: t119.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project2], { "source-is-off": true }), run: () => change("POST", `${path14(project2)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t119.failOverEffect(site, loss) }) })
   );
 }
 function cancelRun({ project: project2 = "" }) {
-  openDialog(a(ActionDialog, { title: t118.cancelTitle(project2), verb: t118.cancel, dismiss: t118.dismiss, command: () => novacron("standby cancel", [project2]), run: () => change("POST", `${path14(project2)}:cancel`) }));
+  openDialog(a(ActionDialog, { title: t119.cancelTitle(project2), verb: t119.cancel, dismiss: t119.dismiss, command: () => novacron("standby cancel", [project2]), run: () => change("POST", `${path14(project2)}:cancel`) }));
 }
 function deleteStandby({ project: project2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t118.deleteTitle(project2), verb: text2.form.delete, danger: true, confirm: project2, command: () => novacron("standby delete", [project2]), run: () => change("DELETE", path14(project2)), children: a("p", { children: t118.deleteEffect }) })
+    a(ActionDialog, { title: t119.deleteTitle(project2), verb: text2.form.delete, danger: true, confirm: project2, command: () => novacron("standby delete", [project2]), run: () => change("DELETE", path14(project2)), children: a("p", { children: t119.deleteEffect }) })
   );
 }
 
 // src/pages/recovery/tables.tsx
-var t119 = text2.recovery;
+var t120 = text2.recovery;
 var c12 = text2.columns;
 var RESULT_ICONS = { running: "underway", passed: "done", failed: "failed", cancelled: "stopped" };
 var seconds3 = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
@@ -11520,37 +11566,37 @@ function Copies2({ name: name2, copies, run }) {
   const inRun = ({ vm }) => run?.vms?.find((other) => other.vm === vm);
   const upMs = (copy) => Number(inRun(copy)?.upMs ?? Infinity);
   const age2 = ({ ageSeconds, overdue, message }) => a("span", { title: message, children: [
-    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t119.noCopy : seconds3(ageSeconds) }),
+    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t120.noCopy : seconds3(ageSeconds) }),
     " ",
     a("span", { class: "reason wide", children: reason(message) })
   ] });
   const columns7 = [
     { id: "name", name: c12.name, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
-    { id: "age", name: t119.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
-    { id: "after", name: t119.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
-    { id: "check", name: t119.check, share: 1.2, wide: true, cell: ({ check: check2 }) => check2 || t119.noCheck }
+    { id: "age", name: t120.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
+    { id: "after", name: t120.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
+    { id: "check", name: t120.check, share: 1.2, wide: true, cell: ({ check: check2 }) => check2 || t120.noCheck }
   ];
   const results = [
-    { id: "timeline", name: t119.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
-    { id: "up", name: t119.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
+    { id: "timeline", name: t120.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
+    { id: "up", name: t120.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
   ];
   return a(Table, { name: name2, columns: run ? [...columns7, ...results] : columns7, rows: copies, id: ({ vm = "" }) => vm, order: run ? "up" : "name", empty: null, secondary: true });
 }
 var RUN_COLUMNS = [
-  { id: "when", name: t119.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
-  { id: "kind", name: t119.kind, cell: ({ kind }) => kind },
-  { id: "vms", name: t119.vmsUp, wide: true, cell: (run) => t119.of(...countUp(run)) },
-  { id: "took", name: t119.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
-  { id: "result", name: t119.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
+  { id: "when", name: t120.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t120.kind, cell: ({ kind }) => kind },
+  { id: "vms", name: t120.vmsUp, wide: true, cell: (run) => t120.of(...countUp(run)) },
+  { id: "took", name: t120.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
+  { id: "result", name: t120.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
     a(State, { state: RESULT_ICONS[result], word: result }),
     " ",
     a("span", { class: "reason wide", children: result === "failed" && findings[0] })
   ] }) }
 ];
-var Runs = ({ runs: runs2 }) => a(Table, { name: t119.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t119.noRuns }), secondary: true });
+var Runs = ({ runs: runs2 }) => a(Table, { name: t120.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t120.noRuns }), secondary: true });
 
 // src/pages/recovery/page.tsx
-var t120 = text2.recovery;
+var t121 = text2.recovery;
 var TITLE12 = text2.pages.recovery ?? "";
 var POLL_MS10 = 5e3;
 var SILENT_MS = 45e3;
@@ -11559,15 +11605,15 @@ var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds 
 function Recovery({ names: [project2] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS10);
   const standby = all?.find((row) => row.project === project2) ?? all?.[0];
-  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t120.add });
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t121.add });
   if (!all || !standby) {
     return a($, { children: [
-      a(Heading, { title: all ? t120.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
-        t120.what,
+      a(Heading, { title: all ? t121.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
+        t121.what,
         " ",
-        t120.needsProvider,
+        t121.needsProvider,
         " ",
-        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t120.openProviders })
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t121.openProviders })
       ] }) : text2.footer.connecting }),
       a(Command, { line: novacron("standby list") })
     ] });
@@ -11579,11 +11625,11 @@ function Recovery({ names: [project2] }) {
       a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
     ] }),
     all.length > 1 && a(Tabs, { label: TITLE12, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project3 = "" }) => [project3, project3]) }),
-    a(Tasks, { label: t120.label, tasks: problems(standby) }),
+    a(Tasks, { label: t121.label, tasks: problems(standby) }),
     a(Inbound, { of: standby }),
     a(Outbound, { of: standby }),
     standby.inbound && a("section", { children: [
-      a("h2", { children: t120.runs }),
+      a("h2", { children: t121.runs }),
       a(Runs, { runs: standby.runs ?? [] })
     ] }),
     a(Command, { line: novacron("standby get", [standby.project]) })
@@ -11591,44 +11637,44 @@ function Recovery({ names: [project2] }) {
 }
 function headline5(standby) {
   const { project: project2 = "", state: state3, inbound, outbound } = standby;
-  const [underway, rehearsal, source] = [t120.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const [underway, rehearsal, source] = [t121.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
   const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
   const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
   if (underway) return [underway, "underway"];
-  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t120.silent(source, formatDuration(silentMs)), "critical"];
-  if (overdue) return [t120.overdue(overdue), "warning"];
-  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t120.copied(project2, outbound?.cluster ?? ""), "done"] : [t120.idle(project2)];
-  if (!rehearsal) return [t120.unproven(project2), "warning"];
-  return [t120.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t121.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t121.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t121.copied(project2, outbound?.cluster ?? ""), "done"] : [t121.idle(project2)];
+  if (!rehearsal) return [t121.unproven(project2), "warning"];
+  return [t121.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
 }
 function summary2(standby) {
   const isStandbySite = copiesOf(standby.inbound).length > 0;
   const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
   const rehearsedAt = lastRehearsal(standby)?.begunAt;
   const parts = [
-    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t120.loss(oldest(side)),
-    t120.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
-    side?.spec.witness && standby.state !== "degraded" && t120.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
-    isStandbySite ? rehearsedAt && t120.rehearsed(ago(rehearsedAt)) : standby.outbound && t120.reportsThere(standby.outbound.cluster ?? "")
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t121.loss(oldest(side)),
+    t121.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t121.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
+    isStandbySite ? rehearsedAt && t121.rehearsed(ago(rehearsedAt)) : standby.outbound && t121.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t120.finding, state3 === "failing" && message], [t120.degraded, state3 === "degraded" && message], [t120.unreachable, outbound?.problem], [t120.rolledBack, outbound?.rolledBack]];
+  const all = [[t121.finding, state3 === "failing" && message], [t121.degraded, state3 === "degraded" && message], [t121.unreachable, outbound?.problem], [t121.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
-var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t120.cancel });
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t121.cancel });
 var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
 function Inbound({ of: of2 }) {
   const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
   if (!inbound || outbound && !copiesOf(inbound).length) return null;
-  const [title3, hasCopies] = [t120.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  const [title3, hasCopies] = [t121.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: title3 }),
       hasRole("operator") && a(ActionGroup, { children: [
-        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t120.rehearse })),
-        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t120.failOver }),
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t121.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t121.failOver }),
         !outbound && a(Delete, { of: of2 })
       ] })
     ] }),
@@ -11641,15 +11687,15 @@ function Outbound({ of: of2 }) {
   const site = outbound.cluster ?? "";
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t120.there(site) }),
+      a("h2", { children: t121.there(site) }),
       hasRole("operator") && a(ActionGroup, { children: [
-        a("button", { type: "button", onClick: () => setStandby(of2), children: t120.change }),
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t121.change }),
         a(Delete, { of: of2 }),
         a("button", { type: "button", onClick: () => confirmStandby(of2), children: text2.standbyConfirmation.verb }),
-        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t120.switchOver(site) }))
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t121.switchOver(site) }))
       ] })
     ] }),
-    a(Copies2, { name: t120.there(site), copies: copiesOf(outbound) })
+    a(Copies2, { name: t121.there(site), copies: copiesOf(outbound) })
   ] });
 }
 
@@ -11685,7 +11731,7 @@ var VolumeName = ({ volume: { name: name2, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t121 = text2.volumes;
+var t122 = text2.volumes;
 var s4 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -11711,11 +11757,11 @@ var SNAPSHOTS = [
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t121.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t122.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t121.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t122.detach })
   }
 ];
 function Disks({ vm }) {
@@ -11747,7 +11793,7 @@ function OwnDisks({ vm }) {
         of: [
           [f4.rootDisk, rootDiskMib ? mib(rootDiskMib) : f4.rootDiskHint],
           [f4.disks, disks2.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
-          [t121.place, pool ? text2.moves.pool(pool) : text2.moves.host],
+          [t122.place, pool ? text2.moves.pool(pool) : text2.moves.host],
           [f4.encrypt, encrypt && text2.vm.yes]
         ]
       }
@@ -11760,20 +11806,20 @@ function Volumes({ vm }) {
   const free = volumes2.filter((volume) => !volume.vm);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t121.title }),
-      hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t121.attach })
+      a("h2", { children: t122.title }),
+      hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t122.attach })
     ] }),
-    a(Table, { secondary: true, name: t121.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t121.noneHere }) })
+    a(Table, { secondary: true, name: t122.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t122.noneHere }) })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t122 = text.vm;
+var t123 = text.vm;
 var Guest = ({ vm: { name: name2 = "", project: project2 = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project: project2, vm: name2, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t122[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t122.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t123[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t123.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name2], { project: inProject(project2) }) })
   ] });
 };
@@ -11781,7 +11827,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t123 = text2.history;
+var t124 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -11797,27 +11843,27 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t123.kind, current: show, choices: t123.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t123.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t123.anybody }),
+      a(Choices, { name: t124.kind, current: show, choices: t124.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t124.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t124.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t123.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t124.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t124 = text2.vmNetwork;
+var t125 = text2.vmNetwork;
 var n2 = text2.networks;
 function VmNetwork({ vm }) {
   const { nics = [] } = vm.spec;
   return a("div", { class: "two", children: [
     a("div", { children: [
       nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
-      !nics.length && a("p", { class: "hint", children: t124.none }),
+      !nics.length && a("p", { class: "hint", children: t125.none }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     vm.nicAddresses && !hasGrant() && a(Access2, { vm })
@@ -11827,22 +11873,22 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const isHostNat = network === "nat" && !address2;
   return a("section", { children: [
-    a("h2", { children: t124.nic(position + 1) }),
-    address2?.restartPending && a("p", { class: "message", children: t124.restartPending }),
+    a("h2", { children: t125.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t125.restartPending }),
     a(
       Facts,
       {
         of: [
-          [n2.network, isHostNat ? t124.hostNat : network.startsWith("bridge:") ? network : a(PageLink, { to: networkPage(vm.project, network), children: network })],
+          [n2.network, isHostNat ? t125.hostNat : network.startsWith("bridge:") ? network : a(PageLink, { to: networkPage(vm.project, network), children: network })],
           [n2.ipv4, address2?.ipv4],
           [n2.ipv6, address2?.ipv6],
           [n2.prefix, address2?.prefix],
           [n2.gateway, address2?.gateway],
           [n2.mac, vm.macs?.[position]],
-          [t124.gate, vm.tunnel?.gate && a(HostName, { name: vm.tunnel.gate })],
-          [t124.tunnel, vm.tunnel && (t124.tunnelStates[vm.tunnel.status] ?? vm.tunnel.status)],
-          [t124.allowed, allowed3?.join(", ")],
-          [t124.bandwidth, bandwidthMbit && t124.mbit(bandwidthMbit)]
+          [t125.gate, vm.tunnel?.gate && a(HostName, { name: vm.tunnel.gate })],
+          [t125.tunnel, vm.tunnel && (t125.tunnelStates[vm.tunnel.status] ?? vm.tunnel.status)],
+          [t125.allowed, allowed3?.join(", ")],
+          [t125.bandwidth, bandwidthMbit && t125.mbit(bandwidthMbit)]
         ]
       }
     )
@@ -11850,7 +11896,7 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
 }
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t124.published(outer + protocol, inner + protocol);
+  return t125.published(outer + protocol, inner + protocol);
 }
 function Access2({ vm }) {
   const addresses2 = useAddresses(vm.project);
@@ -11858,14 +11904,14 @@ function Access2({ vm }) {
   const firewalls2 = useFirewalls(vm.project)?.filter(({ project: project2, spec }) => selects(project2, spec.to, vm));
   return a("div", { children: [
     a("section", { children: [
-      a("h2", { children: t124.access }),
+      a("h2", { children: t125.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t124.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t124.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t125.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t125.nothing]
           ]
         }
       )
@@ -11893,7 +11939,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t125 = text2.vm;
+var t126 = text2.vm;
 var f3 = text2.create.fields;
 var RECENT_MAX3 = 5;
 function Summary3({ vm }) {
@@ -11909,7 +11955,7 @@ function Summary3({ vm }) {
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       !hasGrant() && a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t125.what }),
+        a("h2", { children: t126.what }),
         a(
           Facts,
           {
@@ -11921,40 +11967,40 @@ function Summary3({ vm }) {
               [f3.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f3.pool, spec.pool],
               [f3.diskLimits, diskRates(vm.effectiveDiskLimits ?? spec.diskLimits)],
-              [f3.encrypt, spec.encrypt && t125.yes],
+              [f3.encrypt, spec.encrypt && t126.yes],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
-              [text2.devices.tpm, spec.tpm && t125.yes],
+              [text2.devices.tpm, spec.tpm && t126.yes],
               [text2.devices.os, spec.os === "windows" && "Windows"],
               [text2.devices.version, spec.hardwareVersion],
               [text2.devices.model, spec.cpu],
               [text2.devices.cdrom, spec.cdroms?.join(", ")],
               [text2.devices.passed, toPairs(spec.devices).join(" ")],
-              [t125.addresses, vm.addresses?.join(", ")],
-              [t125.dnsName, vm.dnsName],
+              [t126.addresses, vm.addresses?.join(", ")],
+              [t126.dnsName, vm.dnsName],
               [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t125.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t125.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t125.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t126.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t126.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t126.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t125.protected, spec.deletionProtection && t125.yes],
-              [t125.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t125.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t126.protected, spec.deletionProtection && t126.yes],
+              [t126.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t126.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t125.until, spec.until && a(Time, { at: spec.until })],
+              [t126.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t125.id, a("code", { children: vm.id })]
+              [t126.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t125.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t126.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -11978,7 +12024,7 @@ var TABS3 = [
 ];
 
 // src/pages/vm/page.tsx
-var t126 = text2.vm;
+var t127 = text2.vm;
 function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
   const named3 = useRows(vms2).find((vm2) => vm2.name === name2 && vm2.project === project2);
   const shownId = _("");
@@ -11990,7 +12036,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms2.complete ? void 0 : urlPath`/v1/projects/${project2}/vms/${name2}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t126.missing(project2)) });
+  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t127.missing(project2)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View2 = current?.view;
@@ -11998,7 +12044,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
     a(Heading, { title: name2, within, actions: hasVmMenu() && a(Actions7, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t126.on,
+        t127.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -12015,8 +12061,8 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t126.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t126.startNeeded : t126.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t127.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t127.startNeeded : t127.restartNeeded }),
     a(Tabs, { label: name2, base: urlPath`/vms/${project2}/${name2}`, tabs: parts.map(({ id: id2, name: name3 }) => [id2, name3]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
@@ -12026,7 +12072,7 @@ function Actions7({ vm }) {
     VM_ACTIONS.filter((action) => action !== "delete" && isAllowed(action) && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
     hasRole("operator") && a($, { children: [
       vm.phase === "passive" && a("button", { type: "button", onClick: () => activate(vm), children: text2.activation.verb }),
-      a("button", { type: "button", onClick: () => changeVm(vm), children: t126.change }),
+      a("button", { type: "button", onClick: () => changeVm(vm), children: t127.change }),
       a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete })
     ] }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
@@ -12058,7 +12104,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t127 = text2.filters;
+var t128 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -12082,9 +12128,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t127.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
-    a("p", { children: t127.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t127.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t128.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
+    a("p", { children: t128.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t128.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name2.trim(), children: text2.form.save })
@@ -12093,7 +12139,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t127.remove(saved2.name) : t127.save;
+  const label3 = saved2 ? t128.remove(saved2.name) : t128.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -12107,7 +12153,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t127.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t128.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -12116,24 +12162,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms2.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t127.label(id2.slice(LABEL.length)) }))];
+  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t128.label(id2.slice(LABEL.length)) }))];
   const show = (columns7) => {
     lastColumns().set(columns7);
     setQuery({ columns: columns7 });
   };
   const toggle3 = (id2) => show(["name", ...options.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t127.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t128.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options.map(({ id: id2, name: name2 }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle3(id2) }),
       name2
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t127.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t128.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t127.choose, title: t127.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t128.choose, title: t128.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t128 = text2.vms;
+var t129 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -12162,12 +12208,12 @@ function Vms() {
   const ready = vms2.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms2.truncated ? t128.truncated(vms2.size) : ready && t128.count(rows.length, cached.length) }),
+      a("span", { children: vms2.truncated ? t129.truncated(vms2.size) : ready && t129.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      !hasGrant() && a("a", { href: "/vms/deleted", children: t128.deleted })
+      !hasGrant() && a("a", { href: "/vms/deleted", children: t129.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t128.filter, suggest: suggestions }),
+      a(Filter, { label: t129.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -12183,18 +12229,18 @@ function Vms() {
         selection: actsOnManyVms() ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t128.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t129.loading })
       }
     )
   ] });
 }
 var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "c", children: text2.create.title });
 function EmptyState({ filtered }) {
-  if (!filtered) return hasGrant() ? a("p", { children: t128.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
+  if (!filtered) return hasGrant() ? a("p", { children: t129.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t128.none,
+    t129.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t128.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t129.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -12216,11 +12262,11 @@ function States({ vms: vms3, filter, extras }) {
   return a(Choices, { name: text2.columns.state, choices: choices2, current, choose: (phase) => setQuery({ q: toggle2(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t128.selected(vms3.length), children: [
-    a("b", { children: t128.selected(vms3.length) }),
+  return a(ActionGroup, { class: "selected", label: t129.selected(vms3.length), children: [
+    a("b", { children: t129.selected(vms3.length) }),
     VM_ACTIONS.filter((action) => isAllowed(action) && vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t128.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t129.clear })
   ] });
 }
 
@@ -12235,22 +12281,22 @@ function UsagePage() {
 }
 
 // src/pages/volumes/deleted.tsx
-var t129 = text2.deletedVms;
+var t130 = text2.deletedVms;
 var TITLE14 = text2.volumes.deleted;
 var POLL_MS11 = 6e4;
-var COLUMNS27 = [
+var COLUMNS28 = [
   { id: "name", name: text2.columns.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "project", name: text2.columns.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   { id: "size", name: text2.volumes.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "deleted", name: t129.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t129.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t129.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t130.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t130.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t130.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.8,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t129.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t129.purge })
+      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t130.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t130.purge })
     ] })
   }
 ];
@@ -12263,20 +12309,20 @@ function DeletedVolumes() {
   if (!rows?.length) return null;
   return a("section", { class: "below", children: [
     a("h2", { children: TITLE14 }),
-    a(Table, { secondary: true, name: TITLE14, columns: COLUMNS27, rows, id: ({ id: id2 = "" }) => id2, order: "-deleted" }),
+    a(Table, { secondary: true, name: TITLE14, columns: COLUMNS28, rows, id: ({ id: id2 = "" }) => id2, order: "-deleted" }),
     a(Command, { line: novacron(allProjects("volume list"), [], { deleted: true }) })
   ] });
 }
 
 // src/pages/volumes/page.tsx
-var t130 = text2.volumes;
+var t131 = text2.volumes;
 var c13 = text2.columns;
-var COLUMNS28 = [
+var COLUMNS29 = [
   { id: "name", name: c13.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t130.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t130.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t130.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "size", name: t131.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t131.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t131.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c13.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   { id: "actions", name: text2.operations.actions, share: 2.6, cell: (volume) => hasRole("operator") && a(Actions8, { volume }) }
 ];
@@ -12290,9 +12336,9 @@ function openMenu(volume, at) {
 function Actions8({ volume }) {
   const guests = vms2.list().filter(({ project: project2 }) => project2 === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t130.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t130.attach }),
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t131.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t131.attach }),
     a("button", { type: "button", class: "small", onClick: () => changeVolume(volume), children: text2.vm.change }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t130.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t131.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
     a(MenuButton, { name: volume.name ?? "", open: (at) => openMenu(volume, at) })
   ] });
 }
@@ -12313,16 +12359,16 @@ function Volumes2() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t130.add }),
-        children: t130.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t131.add }),
+        children: t131.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t130.filter }),
+      a(Filter, { label: t131.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS28, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t130.none }) }),
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS29, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t131.none }) }),
     a(DeletedVolumes, {})
   ] });
 }
@@ -12339,11 +12385,11 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t131 = text2.search;
+var t132 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name2, address2, about = t131.page) => ({ key: address2, name: name2, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t131.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t131.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name2, address2, about = t132.page) => ({ key: address2, name: name2, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t132.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t132.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...hasRole("admin") ? ["/access/sign-on", "/audit"] : [], ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
@@ -12355,7 +12401,7 @@ function pages() {
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path15) => page3(text2.pages[path15.split("/").at(-1) ?? ""] ?? path15, path15)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t131.view), key: `view ${view.name}` }))
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t132.view), key: `view ${view.name}` }))
   ].filter(({ address: address2 }) => isGranted(address2));
 }
 function byName(part, withPages) {
@@ -12403,12 +12449,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms2.get(object), kind === "host" && hosts.get(object)];
   if (!address2 || !isGranted(address2)) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t131.within(kind, found.vm || project2), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t132.within(kind, found.vm || project2), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t131.synonyms.get(word) ?? word;
+  const id2 = t132.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -12422,7 +12468,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t132 = text2.search;
+var t133 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -12453,7 +12499,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t132.help : server ? t132.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t133.help : server ? t133.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {

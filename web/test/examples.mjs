@@ -91,6 +91,7 @@ const RENTED = {
   "rent.machine": "medium-2",
   "rent.sharedCpus": true,
   "rent.spot": true,
+  "rent.nested": true,
 };
 
 const RENTED_EDITS = [
@@ -101,6 +102,7 @@ const RENTED_EDITS = [
   ["rent.provider", "", null],
   ["rent.sharedCpus", false, null],
   ["rent.spot", false, null],
+  ["rent.nested", false, null],
 ];
 
 const KERNEL = { image: "kernel", vcpus: 1, memoryMib: 64, hardwareVersion: 1, cmdline: "password=hunter2" };

@@ -161,9 +161,10 @@ impl InstanceTask {
             keys: launch_spec.disks.keys().collect(),
         });
         if matches!(action, Some(Action::Prepare | Action::Start)) {
-            // A machine that was launched without its script would never get its NIC.
-            launch_spec.nic_script = gate::nic_script(state, instance, &*context.secrets)
-                .inspect_err(|why| tracing::warn!(vm = %vm.id, why, "cannot describe the NIC of a rented machine"))
+            // A machine that was launched without its script would never get its NIC, or become a host.
+            launch_spec.nic_script = crate::rented_host::launch_script(state, vm.id, &*context.secrets)
+                .unwrap_or_else(|| gate::nic_script(state, instance, &*context.secrets))
+                .inspect_err(|why| tracing::warn!(vm = %vm.id, why, "cannot write the script of a rented machine"))
                 .ok()?;
         }
         launch::add_disk_agent(context, state, vm, &mut launch_spec);

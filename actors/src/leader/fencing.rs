@@ -1,12 +1,13 @@
 //! Powers off unreachable hosts with fencing agents, when VMs are waiting to fail over.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
     State,
     envelope::Command,
     host::{Evidence, Host, HostCommand, Status},
-    id::HostId,
+    id::{HostId, VmId},
+    rented_host::RentedHostCommand,
     setting::Key,
     vm::Desired,
 };
@@ -33,6 +34,13 @@ pub(super) struct FencingRunner {
     last_run: BTreeMap<HostId, AgentRun>,
 }
 
+/// What powers a host off.
+enum Agent {
+    Program(FencingAgent),
+    /// The provider of a rented host, whose machine is this VM.
+    Provider(VmId),
+}
+
 struct AgentRun {
     handle: JoinHandle<()>,
     retries: u32,
@@ -44,8 +52,7 @@ impl FencingRunner {
     pub(super) fn start_due_agents(&mut self, context: &NodeContext) {
         let store = &context.store;
         let (view, followers) = (store.view(), store.status().followers);
-        for agent in context.fencing_agents.iter() {
-            let Some(host) = view.state.host_named(&agent.host) else { continue };
+        for (host, agent) in agents(&view.state, &context.fencing_agents) {
             // If the host's node responds, the machine is not off, whatever delays its lease.
             let responds = followers
                 .get(&host.node)
@@ -75,10 +82,25 @@ impl FencingRunner {
                 Some(last_run) => last_run.retries.saturating_add(1),
                 None => 0,
             };
-            let handle = tokio::spawn(fence(store.clone(), agent.clone(), Host::clone(host)));
+            let handle = tokio::spawn(fence(store.clone(), agent, Host::clone(host)));
             self.last_run.insert(host.id, AgentRun { handle, retries, started_at: Instant::now() });
         }
     }
+}
+
+/// The hosts that have an agent.
+fn agents<'a>(
+    state: &'a State,
+    configured: &'a [FencingAgent],
+) -> impl Iterator<Item = (&'a Arc<Host>, Agent)> {
+    let programs = configured
+        .iter()
+        .filter_map(|agent| Some((state.host_named(&agent.host)?, Agent::Program(agent.clone()))));
+    let providers = state
+        .rented_hosts
+        .values()
+        .filter_map(|row| Some((state.host_in(row)?, Agent::Provider(row.vm))));
+    programs.chain(providers)
 }
 
 fn retry_delay(retries: u32) -> Duration {
@@ -113,9 +135,8 @@ fn needs_fencing(state: &State, host: &Host) -> bool {
         })
 }
 
-/// Runs one agent, and reports to the cluster when the host is off. The caller retries failures.
-async fn fence(store: Store, agent: FencingAgent, host: Host) {
-    let Some(boot) = host.boot() else { return };
+/// Runs one agent, if the host still needs it. The caller retries failures.
+async fn fence(store: Store, agent: Agent, host: Host) {
     // A leader that was paused and deposed meanwhile must not power off a healthy host.
     let newest = match store.read(Consistency::Linearizable).await {
         Ok(newest) => newest,
@@ -128,6 +149,26 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
     if !current_row.is_some_and(|row| needs_fencing(&newest.state, row)) {
         return;
     }
+
+    match agent {
+        Agent::Program(agent) => run_program(&store, &agent, &host).await,
+        Agent::Provider(vm)
+            if newest.state.vms.get(&vm).is_some_and(|it| it.desired != Desired::Killed) =>
+        {
+            tracing::warn!(host = %host.name, "the rented host is unreachable; asking its provider to stop it");
+            let command =
+                Command::RentedHost(RentedHostCommand::PowerOff { vm, fence: host.fence });
+            if let Err(error) = store.propose_as_node(command).await {
+                tracing::debug!(host = %host.name, %error, "cannot request the stop of a rented host; retrying");
+            }
+        }
+        Agent::Provider(_) => {}
+    }
+}
+
+/// Runs a fencing agent, and reports to the cluster when the host is off.
+async fn run_program(store: &Store, agent: &FencingAgent, host: &Host) {
+    let Some(boot) = host.boot() else { return };
     tracing::warn!(host = %host.name, program = %agent.program.display(), "the host is unreachable; powering it off with its fencing agent");
     if let Err(reason) =
         power_program::run(&agent.host, &agent.program, &agent.arguments, agent.timeout).await

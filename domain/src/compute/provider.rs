@@ -75,6 +75,9 @@ pub struct Provider {
     /// [`ROUTED_OPTION`](crate::network::ROUTED_OPTION). Since protocol 6.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, String>,
+    /// Whether an admin has allowed [rented hosts](crate::rented_host) there. Since protocol 8.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusts_hosts: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }

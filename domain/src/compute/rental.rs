@@ -6,8 +6,10 @@
 
 mod choice;
 mod existing_machine;
+mod nesting;
 mod record;
 
+pub use nesting::has_nesting;
 pub use record::MachineRecord;
 
 use std::sync::Arc;
@@ -43,6 +45,9 @@ pub struct RentalPolicy {
     /// Whether it is a spot machine: cheaper, but the provider can preempt it at any time.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub spot: bool,
+    /// Whether KVM must work in it. Since protocol 8.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub nested: bool,
 }
 
 /// The machine that is rented for an instance.

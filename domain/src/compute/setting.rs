@@ -93,6 +93,8 @@ settings! {
     LiveFromClusters = "live-from-clusters", 0 ..= 1, 0, "Whether VMs may arrive live from other clusters: 1 for yes. Every operator of a project can then send QEMU a guest's memory and device state, which QEMU does not treat as hostile input.";
     WindowsStopGraceMs = "windows-stop-grace-ms", 0 ..= 14_400_000, 1_800_000, "How long a Windows guest may take to shut down before it is powered off. It installs updates in that time. A host that shuts down waits only for stop-grace-ms.";
     FarFencingAfterMs = "far-fencing-after-ms", 10_000 ..= 86_400_000, 120_000, "How long a far host may be unreachable before its fencing agent powers it off, if it has an agent and VMs that would fail over.";
+    RentedHostSetupMs = "rented-host-setup-ms", 10_000 ..= 86_400_000, 1_200_000, "How long a rented host may take to become ready before its machine is deleted.";
+    RentedHostIdleMs = "rented-host-idle-ms", 0 ..= 2_592_000_000, 1_800_000, "How long a rented host may be empty before it is returned; 0 keeps it.";
 }
 
 /// A setting that is not at its default.
@@ -174,6 +176,10 @@ impl ResourceCommand for SettingCommand {
             .needs_if(*key == Key::LiveFromClusters, Feature::Remote)
             .needs_if(*key == Key::WindowsStopGraceMs, Feature::AnyGuest)
             .needs_if(*key == Key::FarFencingAfterMs, Feature::FarNodes)
+            .needs_if(
+                matches!(key, Key::RentedHostSetupMs | Key::RentedHostIdleMs),
+                Feature::RentedHosts,
+            )
             .needs_if(*key == Key::HostWakeMs, Feature::SleepingHosts)
             .needs_if(*key == Key::NetworkEncryption, Feature::Networks)
             .needs_if(matches!(key, Key::Rebalance | Key::ConsolidatePercent), Feature::Advice)

@@ -12,7 +12,7 @@ use crate::{
     host::Capability,
     operation,
     rejected::{Reason, Rejected},
-    remote, restore, snapshot, standby,
+    remote, rented_host, restore, snapshot, standby,
     variants::variants,
     vm::{Failover, Vm, VmSpec},
     vm_group,
@@ -23,6 +23,8 @@ use crate::{
 pub enum Act {
     /// Start, rescue, shut down, reboot or resume the guest.
     Power,
+    /// Cut its power.
+    Kill,
     /// Pause the guest.
     Pause,
     /// Give it a schedule.
@@ -110,6 +112,8 @@ pub enum Condition {
     Devices,
     /// One of its volumes was found open after a restore, perhaps by another guest.
     UnknownUser,
+    /// It is the machine of a rented host.
+    HostMachine,
 }
 
 variants!(Act: ALL);
@@ -123,20 +127,24 @@ impl Act {
     #[must_use]
     pub const fn blockers(self) -> &'static [Condition] {
         use Condition::{
-            Advice, Busy, Devices, DiskMove, Handover, InTransit, Member, Migration, Passive,
-            Rehearsal, Replaceable, Replicated, Rollback, UnableHost, UnknownUser, Unplaced,
+            Advice, Busy, Devices, DiskMove, Handover, HostMachine, InTransit, Member, Migration,
+            Passive, Rehearsal, Replaceable, Replicated, Rollback, UnableHost, UnknownUser,
+            Unplaced,
         };
         match self {
-            Act::Power | Act::Rename | Act::ChangeVolume => &[Passive, Rehearsal, Busy],
+            Act::Power | Act::Rename | Act::ChangeVolume => {
+                &[HostMachine, Passive, Rehearsal, Busy]
+            }
+            Act::Kill => &[HostMachine],
             Act::Pause => &[Passive, Rehearsal, Busy, UnableHost, Replaceable],
-            Act::Schedule | Act::ChangeSpec | Act::Rebuild => &[Member],
-            Act::RemoteMigrate => &[Member, UnknownUser],
-            Act::Update => &[Passive, Rehearsal, InTransit],
+            Act::Schedule | Act::ChangeSpec | Act::Rebuild => &[HostMachine, Member],
+            Act::RemoteMigrate => &[HostMachine, Member, UnknownUser],
+            Act::Update => &[HostMachine, Passive, Rehearsal, InTransit],
             // The target of a move in progress was checked against the old spec.
             Act::Resize => &[Migration],
             Act::ChangePlaces => &[Migration, Advice, DiskMove],
             Act::Reconfigure | Act::MoveDisks | Act::DeleteSnapshot | Act::Advise => {
-                &[Passive, Rehearsal, Busy, DiskMove]
+                &[HostMachine, Passive, Rehearsal, Busy, DiskMove]
             }
             // Updates would add encrypted layers to its plain text.
             Act::Encrypt => &[Replicated],
@@ -150,12 +158,12 @@ impl Act {
             Act::Restore => &[Passive, Rehearsal, Busy, DiskMove, Rollback, UnknownUser],
             Act::RestoreInPlace => &[Member],
             // A passive copy must not block the drain of its host.
-            Act::Migrate => &[Busy, InTransit, DiskMove, Devices, UnknownUser],
+            Act::Migrate => &[HostMachine, Busy, InTransit, DiskMove, Devices, UnknownUser],
             Act::CloudMigrate => {
-                &[Passive, Rehearsal, Busy, InTransit, Member, Devices, UnknownUser]
+                &[HostMachine, Passive, Rehearsal, Busy, InTransit, Member, Devices, UnknownUser]
             }
             Act::Activate => &[InTransit],
-            Act::Delete => &[Handover],
+            Act::Delete => &[HostMachine, Handover],
         }
     }
 
@@ -170,6 +178,9 @@ impl Act {
             (Act::RemoteMigrate, Condition::UnknownUser, Feature::Orphans),
             (Act::CloudMigrate, Condition::UnknownUser, Feature::Orphans),
         ];
+        if condition == Condition::HostMachine {
+            return Some(Feature::RentedHosts);
+        }
         LATER.iter().find(|it| (it.0, it.1) == (self, condition)).map(|it| it.2)
     }
 
@@ -228,6 +239,7 @@ impl Condition {
             Condition::Member => vm_group::ensure_not_member(state, vm, act.remedy_for_member()),
             Condition::Replaceable => vm_group::ensure_not_replaceable(state, vm),
             Condition::Devices => device::ensure_none_in_use(state, vm),
+            Condition::HostMachine => rented_host::ensure_not_machine(state, vm),
             Condition::UnknownUser => state.ensure_no_unknown_user(vm),
             Condition::Replicated => {
                 let (copy, remedy) = if state.replicas.contains_key(&vm.id) {

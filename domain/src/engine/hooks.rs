@@ -9,14 +9,15 @@ use crate::{
     advice::{self, AdviceSubject},
     alert, authority, backup, backup_store, canary, cost, credential, deleted_vm, disk,
     host::Host,
-    id::{HostId, OperationId, VmId},
+    id::{HostId, NodeId, OperationId, TokenId, VmId},
     instance::{Action, Instance},
     location, maintenance, member,
     name::Name,
     network,
+    node::Far,
     operation::{self, Kind, Operation, Steering, Subject},
     rejected::Rejected,
-    remote, replica, restore, shutdown,
+    remote, rented_host, replica, restore, shutdown,
     snapshot::{self, Snapshot},
     standby,
     vm::{self, Vm},
@@ -86,6 +87,7 @@ pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String
     remote::host_refusal(state, vm, host)
         .or_else(|| restore::host_refusal(state, vm, host))
         .or_else(|| replica::host_refusal(state, vm, host))
+        .or_else(|| rented_host::host_refusal(state, vm, host))
 }
 
 /// Names something at the site that a VM needs beside it, and would lack on this far host.
@@ -139,7 +141,8 @@ pub(crate) fn steer(draft: &mut Draft, kind: Kind, steering: Steering) -> Result
 
 /// Refuses a user's change to the schedule of a host that a feature is working on.
 pub(crate) fn ensure_host_free(draft: &Draft, host: &Host) -> Result<(), Rejected> {
-    maintenance::ensure_not_in_turn(draft, host)
+    maintenance::ensure_not_in_turn(draft, host)?;
+    rented_host::ensure_not_returning(draft, host)
 }
 
 /// Returns why a host must stay on, apart from its own reasons.
@@ -152,6 +155,16 @@ pub(crate) fn sleep_refusal(state: &State, host: &Host) -> Option<&'static str> 
 /// Refuses a node that wants to join.
 pub(crate) fn ensure_joinable(state: &State) -> Result<(), Rejected> {
     authority::ensure_joinable(state)
+}
+
+/// The work of a node that joins with this token, if a feature has decided that it is far.
+pub(crate) fn work_of_joiner(state: &State, token: TokenId) -> Option<Far> {
+    rented_host::work_of_joiner(state, token)
+}
+
+/// Whether a node runs in a rented machine.
+pub(crate) fn is_rented(state: &State, node: NodeId) -> bool {
+    state.rented_host_of(node).is_some()
 }
 
 /// Names a VM whose migration would fail with a new CA, because a program in its guest knows only the present one.

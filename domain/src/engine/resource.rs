@@ -15,7 +15,7 @@ use crate::{
     principal::Access,
     project, provider, region,
     rejected::Rejected,
-    remote, replica, restore, schedule,
+    remote, rented_host, replica, restore, schedule,
     scope::CommandScope,
     session, setting, shutdown, snapshot, standby,
     table::{AnyRow, Resource, Row, Table},
@@ -225,6 +225,7 @@ resources! {
     rotations: Rotation(authority::Rotation) = 50,
     maintenances: Maintenance(maintenance::Maintenance) = 51,
     shutdowns: Shutdown(shutdown::Shutdown) = 52,
+    rented_hosts: RentedHost(rented_host::RentedHost) = 53,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -308,6 +309,10 @@ commands! {
     Orphan(orphan::OrphanCommand) since 8 writes [
         host::Host, vm::Vm, volume::Volume, snapshot::Snapshot, image::Image, network::Network,
         deleted_vm::DeletedVm
+    ],
+    // A rented host consists of these rows, and admission can refuse each.
+    RentedHost(rented_host::RentedHostCommand) since 8 writes [
+        rented_host::RentedHost, project::Project, vm::Vm, token::JoinToken, node::Node, host::Host
     ],
 }
 

@@ -303,6 +303,8 @@ features! {
         RecordedSuccessors,
         /// Regions can be added to a provider, and removed from it.
         RegionChanges,
+        /// Machines can be rented with nested virtualization, and as hosts.
+        RentedHosts,
         /// An image that is in use can be retired, and is deleted with its last user.
         RetiredImages,
         /// The reason why a VM was unplaceable counts only while it needs a host.

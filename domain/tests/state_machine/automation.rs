@@ -1,6 +1,7 @@
-//! Advice, VM groups, schedules and maintenance.
+//! Advice, VM groups, schedules, maintenance and rented hosts.
 
 pub(crate) mod advice;
 mod maintenance;
+mod rented_hosts;
 pub(crate) mod schedules;
 pub(crate) mod vm_groups;

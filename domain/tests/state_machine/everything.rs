@@ -46,6 +46,14 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("node.remove", "a site is one node, which stands for its quorum"),
     ("node.set-far", "a site is one node, which stands for its quorum"),
     ("node.reached-stores", "only a far node sends it"),
+    ("rented-host.rent", "a site is one node, which stands for its quorum"),
+    ("rented-host.return", "a site is one node, which stands for its quorum"),
+    ("rented-host.keep", "a site is one node, which stands for its quorum"),
+    ("rented-host.advance", "a site is one node, which stands for its quorum"),
+    ("rented-host.power-off", "a site is one node, which stands for its quorum"),
+    ("rented-host.setup-failed", "a site is one node, which stands for its quorum"),
+    ("rented-host.inspected", "a site is one node, which stands for its quorum"),
+    ("provider.trust-hosts", "no host is rented"),
     ("rotation.key-shown", "a theft would revoke the credential of the walk"),
 ];
 

@@ -16,6 +16,8 @@ pub mod orphans;
 mod power;
 #[path = "sample/remote.rs"]
 pub mod remote;
+#[path = "sample/rented_hosts.rs"]
+pub mod rented_hosts;
 #[path = "sample/upkeep.rs"]
 mod upkeep;
 #[path = "sample/vm_groups.rs"]
@@ -114,6 +116,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(orphans::commands());
     all.extend(networks::of_gates());
     all.extend(far_nodes().map(Command::Node));
+    all.extend(rented_hosts::commands());
     all
 }
 

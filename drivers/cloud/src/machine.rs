@@ -226,6 +226,8 @@ pub struct MachineRequest {
     pub labels: BTreeMap<String, String>,
     /// Maximum price of a spot machine, millionths of a US dollar an hour. None: on-demand.
     pub spot_max_micros: Option<u64>,
+    /// Enables nested virtualisation at AWS and Google, where it is off by default. The type must support it.
+    pub nested: bool,
 }
 
 impl MachineRequest {

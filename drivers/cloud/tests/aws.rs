@@ -72,6 +72,7 @@ fn wanted(since: u64) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a & b".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

@@ -76,6 +76,7 @@ fn wanted(machine: &str) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/team".to_owned(), "a & b".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

@@ -37,6 +37,7 @@ fn wanted(since: u64, machine_type: &str) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "Front".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

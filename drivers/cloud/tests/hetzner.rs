@@ -86,6 +86,7 @@ fn wanted(since: u64) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

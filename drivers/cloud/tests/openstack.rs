@@ -63,6 +63,7 @@ impl Fixture {
             user_data: b"#cloud-config\n".to_vec(),
             labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
             spot_max_micros: None,
+            nested: false,
             startup_script: String::new(),
         }
     }

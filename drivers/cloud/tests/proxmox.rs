@@ -96,6 +96,7 @@ fn wanted(since: u64) -> MachineRequest {
         user_data: USER_DATA.to_vec(),
         labels: BTreeMap::new(),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

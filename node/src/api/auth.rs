@@ -97,6 +97,8 @@ fn access_rule(method: Option<&Method>, verb: &Verb, path: &str, is_loopback: bo
         | "/grpc.health.v1.Health/Watch" => Needs::Nothing,
         // A websocket is authenticated by its ticket, and a disk agent by its key.
         websocket::PATH | disk_agent::PATH => Needs::Nothing,
+        // A rented host is authenticated by its password.
+        actors::rented_host::SETUP_PATH | actors::rented_host::PROGRAMS_PATH => Needs::Nothing,
         "/metrics" if is_loopback => Needs::Nothing,
         "/metrics" => Needs::Role(Role::Viewer, Reach::Cluster),
         _ if pages::is_dashboard_request(verb, path) => Needs::Nothing,

@@ -5,6 +5,7 @@ mod precondition;
 
 use std::{sync::Arc, time::Duration};
 
+use actors::rented_host::{PROGRAMS_PATH, SETUP_PATH};
 use axum::{
     Router,
     body::{Body, Bytes, HttpBody as _},
@@ -22,8 +23,8 @@ use tonic::{Code, Status};
 use tonic_types::{ErrorDetail, StatusExt};
 
 use super::{
-    Api, BODY_BYTES_MAX, ScrapeSources, auth, discovery, errors, gzip, malformed::RequestCopy,
-    websocket,
+    Api, BODY_BYTES_MAX, ScrapeSources, auth, discovery, errors, gzip, host_setup,
+    malformed::RequestCopy, websocket,
 };
 
 /// Adds all calls with an HTTP annotation, as the router's fallback.
@@ -52,6 +53,18 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
                 super::disk_agents::serve(agents.clone(), agent_store.clone(), request)
             }),
         )
+        .route(SETUP_PATH, {
+            let store = store.clone();
+            let files = api.files.clone();
+            get(move |headers| std::future::ready(host_setup::setup(&store, &files, &headers)))
+        })
+        .route(PROGRAMS_PATH, {
+            let store = store.clone();
+            let files = api.files.clone();
+            get(move |headers, query| {
+                host_setup::program(store.clone(), files.clone(), headers, query)
+            })
+        })
         .route("/healthz", get(|| async { "ok\n" }))
         .route("/readyz", get(move || readiness(ready_store.clone())))
         .route("/metrics", get(move || metrics(sources.clone())))

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use domain::name::Name;
 use drivers::simulator::{Options as SimulatorOptions, Workload, sample_devices};
 use novacron::{
-    dev::{DevCluster, DevOptions, PowerSwitches, Sample},
+    dev::{DevCluster, DevOptions, PowerSwitches, RentedNodes, Sample},
     logs,
 };
 use raft_store::Timing;
@@ -140,16 +140,29 @@ async fn serve_in(directory: &Path, options: &Dev, common: &cli::GlobalOptions) 
             false => present_empty(&cluster, &access, started, options.seed_vms).await,
         }
     };
+    let mut rented = RentedNodes::default();
     let stopped = tokio::select! {
         // The signal's handler must be installed before `present` prints anything.
         biased;
         signal = stop_signal() => signal.map(drop),
         () = switches.follow(&hosts) => Ok(()),
+        () = run_rented_hosts(&mut rented, &cluster) => Ok(()),
         Err(error) = present => Err(error),
     };
     switches.remove();
+    rented.stop().await;
     cluster.stop().await;
     stopped
+}
+
+/// Never returns.
+async fn run_rented_hosts(rented: &mut RentedNodes, cluster: &DevCluster) {
+    loop {
+        if let Err(error) = rented.reconcile(cluster).await {
+            tracing::warn!("cannot start the node of a rented host; retrying: {error:#}");
+        }
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    }
 }
 
 async fn present_empty(

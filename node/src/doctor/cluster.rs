@@ -59,6 +59,7 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     findings.extend(check_secrets(client).await);
     if !cluster.leader.is_empty() {
         findings.extend(super::stored_disks::check(client).await);
+        findings.extend(super::rented_hosts::check(client).await);
     }
     findings.extend(super::places::check(client, &cluster.nodes).await);
     findings.extend(check_clock(client).await);

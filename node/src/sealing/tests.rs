@@ -53,6 +53,7 @@ fn after(state: &State, command: DataKeyCommand) -> State {
 
 fn provider(state: &mut State, id: ProviderId, credentials: Sealed) {
     let row = Provider {
+        trusts_hosts: false,
         id,
         name: Name::new("p").unwrap(),
         kind: Name::new("simulator").unwrap(),

@@ -286,6 +286,7 @@ fn spec(line: &Line, machine_type: Option<&str>) -> VmSpec {
         provider: line.text("cloud").map(name),
         machine_type: machine_type.map(str::to_owned),
         allow_shared_cpu: has("shared"),
+        nested: false,
         ..RentalPolicy::default()
     });
     spec

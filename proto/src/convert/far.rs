@@ -11,14 +11,17 @@ use crate::v1;
 /// The work that a node takes, as the API shows it. `None` unless it is far.
 #[must_use]
 pub fn far(node: &Node) -> Option<v1::Far> {
-    let far = node.far.as_ref()?;
+    let stores = node.reached_stores.iter().map(ToString::to_string).collect();
+    Some(v1::Far { stores, ..work(node.far.as_ref()?) })
+}
 
-    Some(v1::Far {
+pub(super) fn work(far: &Far) -> v1::Far {
+    v1::Far {
         projects: far.projects.iter().map(ToString::to_string).collect(),
         replicas: far.holds_replicas,
         ports: far.publishes_ports,
-        stores: node.reached_stores.iter().map(ToString::to_string).collect(),
-    })
+        stores: Vec::new(),
+    }
 }
 
 /// Reads the field `far` of a request.

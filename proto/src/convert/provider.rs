@@ -38,6 +38,7 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         zones: state.zones_of(provider.id).filter_map(|host| zone(state, provider, host)).collect(),
         images: images(state, provider),
         etag: provider.revision.as_u64(),
+        trusts_hosts: provider.trusts_hosts,
         price_percent: provider.prices.percent,
         prices: prices(provider),
         credentials_at: format_time(provider.credentials_wall_ms),

@@ -318,6 +318,7 @@ fn rent(rent: &RentalPolicy) -> v1::Rent {
         zone: rent.zone.clone().unwrap_or_default(),
         machine: rent.machine_type.clone().unwrap_or_default(),
         shared_cpus: rent.allow_shared_cpu,
+        nested: rent.nested,
         spot: rent.spot,
     }
 }

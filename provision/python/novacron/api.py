@@ -231,6 +231,12 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "GetIncomingVm": ("GET", "/v1/projects/{project}/incoming-vms/{vm}", False, False),
     "CheckTerms": ("POST", "/v1/projects/{project}/incoming-vms:checkTerms", True, False),
     "WriteBlocks": ("POST", "/v1/projects/{project}/incoming-vms/{vm}:write", True, False),
+    "GetRentedHost": ("GET", "/v1/rented-hosts/{host}", False, False),
+    "ListRentedHosts": ("GET", "/v1/rented-hosts", False, False),
+    "RentHost": ("POST", "/v1/rented-hosts", True, True),
+    "ReturnHost": ("POST", "/v1/rented-hosts/{host}:return", True, True),
+    "KeepHost": ("POST", "/v1/rented-hosts/{host}:keep", True, True),
+    "TrustProvider": ("POST", "/v1/providers/{provider}:trust", True, True),
     "GetReplica": ("GET", "/v1/projects/{project}/vms/{vm}/replica", False, False),
     "ListReplicas": ("GET", "/v1/projects/{project}/replicas", False, False),
     "UpdateReplica": ("POST", "/v1/projects/{project}/vms/{vm}/replica:update", True, True),
@@ -1337,6 +1343,12 @@ class ListQueuesResponse(TypedDict, total=False):
     queues: list[Queue]
 
 
+class ListRentedHostsResponse(TypedDict, total=False):
+    rentedHosts: list[RentedHost]
+    nextPageToken: str
+    revision: int | str
+
+
 class ListReplicasResponse(TypedDict, total=False):
     replicas: list[Replica]
     nextPageToken: str
@@ -1819,6 +1831,7 @@ class Provider(TypedDict, total=False):
     tariffs: list[Tariff]
     options: dict[str, str]
     regions: list[str]
+    trustsHosts: bool
 
 
 Queue = TypedDict("Queue", {"class": "str", "urgency": "str", "workers": "int | str", "workersMin": "int | str", "workersMax": "int | str", "running": "int | str", "waiting": "int | str", "nextWaitedMs": "int | str", "next": "str"}, total=False)
@@ -1879,6 +1892,7 @@ class Rent(TypedDict, total=False):
     machine: str
     sharedCpus: bool
     spot: bool
+    nested: bool
 
 
 class RentOffer(TypedDict, total=False):
@@ -1894,6 +1908,24 @@ class Rental(TypedDict, total=False):
     priceMicrosPerHour: int | str
     spot: bool
     ordinaryPriceMicrosPerHour: int | str
+
+
+class RentedHost(TypedDict, total=False):
+    id: str
+    name: str
+    status: str
+    message: str
+    provider: str
+    zone: str
+    machine: str
+    priceMicrosPerHour: int | str
+    far: Far | None
+    vms: int
+    rentedAt: str
+    until: str
+    idleUntil: str
+    endedAt: str
+    hasJoined: bool
 
 
 class Replica(TypedDict, total=False):
@@ -3439,6 +3471,30 @@ class Methods:
     def write_blocks(self, *, project: str | None = None, vm: str, fence: int | str | None = None, part: str | None = None, extents: list[BlockExtent] | None = None, data: str | None = None, last: bool | None = None) -> WriteBlocksResponse:
         """Writes blocks durably to a passive copy."""
         return cast(WriteBlocksResponse, self.call("WriteBlocks", {"project": project, "vm": vm, "fence": fence, "part": part, "extents": extents, "data": data, "last": last}))
+
+    def get_rented_host(self, *, host: str, freshness: Freshness | None = None) -> RentedHost:
+        """Returns a rented host."""
+        return cast(RentedHost, self.call("GetRentedHost", {"host": host, "freshness": freshness}))
+
+    def list_rented_hosts(self, *, page: Page | None = None, freshness: Freshness | None = None) -> Rows[RentedHost]:
+        """Lists the rented hosts."""
+        return self.rows("ListRentedHosts", "rentedHosts", {"page": page, "freshness": freshness})
+
+    def rent_host(self, *, mutation: Mutation | None = None, provider: str | None = None, name: str | None = None, vcpus: int | None = None, memory_mib: int | None = None, disk_mib: int | None = None, image: str | None = None, region: str | None = None, zone: str | None = None, machine: str | None = None, price_max_micros_per_hour: int | str | None = None, far: Far | None = None, until: str | None = None, ignore_places: bool | None = None) -> Outcome:
+        """Rents a host. Its status shows the progress. A warning names its machine and the price, also in a dry run."""
+        return cast(Outcome, self.call("RentHost", {"mutation": mutation, "provider": provider, "name": name, "vcpus": vcpus, "memoryMib": memory_mib, "diskMib": disk_mib, "image": image, "region": region, "zone": zone, "machine": machine, "priceMaxMicrosPerHour": price_max_micros_per_hour, "far": far, "until": until, "ignorePlaces": ignore_places}))
+
+    def return_host(self, *, mutation: Mutation | None = None, host: str, discard_disks: bool | None = None) -> Outcome:
+        """Migrates the VMs away from a rented host, and deletes its machine once that has no disks left."""
+        return cast(Outcome, self.call("ReturnHost", {"mutation": mutation, "host": host, "discardDisks": discard_disks}))
+
+    def keep_host(self, *, mutation: Mutation | None = None, host: str, until: str | None = None) -> Outcome:
+        """Changes the end of a rented host, and cancels its return."""
+        return cast(Outcome, self.call("KeepHost", {"mutation": mutation, "host": host, "until": until}))
+
+    def trust_provider(self, *, mutation: Mutation | None = None, provider: str, hosts: bool | None = None) -> Outcome:
+        """Allows or forbids rented hosts at a provider. Whoever can read the disk of one owns the cluster and its backups."""
+        return cast(Outcome, self.call("TrustProvider", {"mutation": mutation, "provider": provider, "hosts": hosts}))
 
     def get_replica(self, *, project: str | None = None, vm: str, freshness: Freshness | None = None) -> Replica:
         """Returns a VM's replica. Not found if the VM neither has nor needs one."""

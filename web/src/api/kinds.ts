@@ -461,6 +461,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"rent.machine","type":"text","change":"NEXT_START","read":"spec.rent.machine","create":"spec.rent.machine","update":"spec.rent.machine","within":"rent"},
       {"path":"rent.sharedCpus","type":"bool","change":"NEXT_START","read":"spec.rent.sharedCpus","create":"spec.rent.sharedCpus","update":"spec.rent.sharedCpus","within":"rent"},
       {"path":"rent.spot","type":"bool","change":"NEXT_START","read":"spec.rent.spot","create":"spec.rent.spot","update":"spec.rent.spot","within":"rent"},
+      {"path":"rent.nested","type":"bool","change":"NEXT_START","read":"spec.rent.nested","create":"spec.rent.nested","update":"spec.rent.nested","within":"rent"},
       {"path":"firmware","type":"text","change":"NEXT_START","read":"spec.firmware","create":"spec.firmware","update":"spec.firmware","default":"bios","choices":["bios","uefi","uefi-secure"]},
       {"path":"tpm","type":"bool","change":"NEXT_START","read":"spec.tpm","create":"spec.tpm","update":"spec.tpm"},
       {"path":"diskBus","type":"text","change":"NEXT_START","read":"spec.diskBus","create":"spec.diskBus","update":"spec.diskBus","default":"virtio","choices":["virtio","sata"]},
@@ -527,6 +528,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"template.rent.machine","type":"text","change":"LIVE","read":"spec.template.rent.machine","create":"spec.template.rent.machine","update":"spec.template.rent.machine","within":"template.rent"},
       {"path":"template.rent.sharedCpus","type":"bool","change":"LIVE","read":"spec.template.rent.sharedCpus","create":"spec.template.rent.sharedCpus","update":"spec.template.rent.sharedCpus","within":"template.rent"},
       {"path":"template.rent.spot","type":"bool","change":"LIVE","read":"spec.template.rent.spot","create":"spec.template.rent.spot","update":"spec.template.rent.spot","within":"template.rent"},
+      {"path":"template.rent.nested","type":"bool","change":"LIVE","read":"spec.template.rent.nested","create":"spec.template.rent.nested","update":"spec.template.rent.nested","within":"template.rent"},
       {"path":"template.firmware","type":"text","change":"LIVE","read":"spec.template.firmware","create":"spec.template.firmware","update":"spec.template.firmware","default":"bios","choices":["bios","uefi","uefi-secure"]},
       {"path":"template.tpm","type":"bool","change":"LIVE","read":"spec.template.tpm","create":"spec.template.tpm","update":"spec.template.tpm"},
       {"path":"template.diskBus","type":"text","change":"LIVE","read":"spec.template.diskBus","create":"spec.template.diskBus","update":"spec.template.diskBus","default":"virtio","choices":["virtio","sata"]},
@@ -573,4 +575,4 @@ export const KINDS: Record<KindName, Kind> = {
   },
 };
 
-export const SIGNALS = ["advice-undone","budget-used-percent","canary-failures","certificate-days","clock-skew-ms","cluster-shut-down","credential-days","disk-used-percent","emergency-access","failing-audit-receivers","failing-tasks","host-disk-used-percent","host-network-problem","host-power-failed","host-up","losable-voters","pool-silent-hosts","pool-used-percent","prices-doubted","provider-on-hold","provider-refused","queue-age-s","rehearsal-findings","rotation-pending","silent-voters","standby-overdue","store-problem","store-used-percent","stuck-operations","sync-ms","undriven-hosts","unreachable-peers","vm-backup-overdue","vm-boot-test-failed","vm-down","vm-group-rolled-back","vm-group-short","vm-misplaced","vm-replica-overdue","vm-running","vm-tunnel-down","zone-unattended"];
+export const SIGNALS = ["advice-undone","budget-used-percent","canary-failures","certificate-days","clock-skew-ms","cluster-shut-down","credential-days","disk-used-percent","emergency-access","failing-audit-receivers","failing-tasks","host-disk-used-percent","host-network-problem","host-power-failed","host-return-held-up","host-up","losable-voters","pool-silent-hosts","pool-used-percent","prices-doubted","provider-on-hold","provider-refused","queue-age-s","rehearsal-findings","rotation-pending","silent-voters","standby-overdue","store-problem","store-used-percent","stuck-operations","sync-ms","undriven-hosts","unreachable-peers","vm-backup-overdue","vm-boot-test-failed","vm-down","vm-group-rolled-back","vm-group-short","vm-misplaced","vm-replica-overdue","vm-running","vm-tunnel-down","zone-unattended"];

@@ -911,10 +911,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby, cloud migration, rotation, maintenance or shutdown. A change of a VM's instance is a change of the VM. Bills and savings have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby, cloud migration, rotation, maintenance, shutdown or rented host. A change of a VM's instance is a change of the VM. Bills and savings have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration" | "rotation" | "maintenance" | "shutdown";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration" | "rotation" | "maintenance" | "shutdown" | "rented host";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -2318,6 +2318,16 @@ export interface components {
             /** @description Its name, unique in the cluster. */
             name?: string;
         };
+        KeepHostRequest: {
+            /** @description Name or id. */
+            host?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /**
+             * Format: date-time
+             * @description When its return begins, RFC 3339; empty for no end. Absent keeps an end that has not passed.
+             */
+            until?: string;
+        };
         LabelHostRequest: {
             /** @description Name or id. */
             host?: string;
@@ -2631,6 +2641,13 @@ export interface components {
         };
         ListQueuesResponse: {
             queues?: components["schemas"]["Queue"][];
+        };
+        ListRentedHostsResponse: {
+            nextPageToken?: string;
+            /** @description With the last 16 that have ended. */
+            rentedHosts?: components["schemas"]["RentedHost"][];
+            /** Format: uint64 */
+            revision?: string;
         };
         ListReplicasResponse: {
             nextPageToken?: string;
@@ -3773,6 +3790,8 @@ export interface components {
             readonly status: string;
             /** @description The prices of disks, addresses and egress in each of its regions. */
             readonly tariffs?: components["schemas"]["Tariff"][];
+            /** @description Whether hosts may be rented there; see TrustProvider. */
+            readonly trustsHosts?: boolean;
             /**
              * Format: uint32
              * @description Virtual CPUs that are rented.
@@ -4023,6 +4042,8 @@ export interface components {
         Rent: {
             /** @description The only machine type, as the provider names it; empty for the cheapest that is large enough. */
             machine?: string;
+            /** @description Only a machine in which KVM works. It cannot change while the VM has a machine. Since protocol 8. */
+            nested?: boolean;
             /**
              * Format: uint64
              * @description The most that its machine may cost, millionths of the cluster's currency per hour.
@@ -4037,6 +4058,50 @@ export interface components {
             /** @description Only a spot machine: cheaper, but the provider can preempt it at any time, which destroys its disks. With failover rebuild, the VM is then created again. */
             spot?: boolean;
             /** @description The only zone, as the provider names it; empty for any. */
+            zone?: string;
+        };
+        RentHostRequest: {
+            /**
+             * Format: uint32
+             * @description The size of the disk for its system, images and VMs, MiB; at least 10 GiB.
+             */
+            diskMib?: number;
+            /** @description The work that it takes. */
+            far?: components["schemas"]["Far"];
+            /** @description Rent it even in a place that the rules of a VM exclude. Every node has the user data of all VMs. */
+            ignorePlaces?: boolean;
+            /** @description An image of Debian that is mapped at the provider. Default: `debian-` and the release of the node that responds. */
+            image?: string;
+            /** @description The only machine type; empty for the cheapest that is large enough and can run guests. */
+            machine?: string;
+            /**
+             * Format: uint32
+             * @description The least memory, MiB; at least 2 GiB.
+             */
+            memoryMib?: number;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description At most 24 characters. Default: the provider's name and a number. */
+            name?: string;
+            /**
+             * Format: uint64
+             * @description The most that its machine may cost, millionths of the cluster's currency per hour; 0 for a quarter more than the cheapest type.
+             */
+            priceMaxMicrosPerHour?: string;
+            /** @description Name or id of a provider that is trusted with hosts. */
+            provider?: string;
+            /** @description Required if the provider has several. */
+            region?: string;
+            /**
+             * Format: date-time
+             * @description When its return begins, RFC 3339; empty for no end.
+             */
+            until?: string;
+            /**
+             * Format: uint32
+             * @description The least number of virtual CPUs.
+             */
+            vcpus?: number;
+            /** @description The only zone; empty for any. */
             zone?: string;
         };
         /** @description A project's spending limits at a provider. */
@@ -4074,6 +4139,59 @@ export interface components {
             provider?: string;
             /** @description Whether it is a spot machine, which the provider can preempt at any time. */
             spot?: boolean;
+        };
+        /** @description A machine at a provider that runs NovaCron, and is a host of the cluster. Its node is far. */
+        RentedHost: {
+            /**
+             * Format: date-time
+             * @description When its machine was deleted, RFC 3339.
+             */
+            endedAt?: string;
+            /** @description The work that it takes. */
+            far?: components["schemas"]["Far"];
+            /** @description Whether its node has joined, and so has had the cluster's keys on its disk. */
+            hasJoined?: boolean;
+            /** @description Also the id of the VM that stands for its machine, in the project `rented-hosts`. */
+            id: string;
+            /**
+             * Format: date-time
+             * @description When its return begins if it stays empty, RFC 3339; empty unless it is empty.
+             */
+            idleUntil?: string;
+            /** @description The type of its machine; empty while it has none. */
+            machine?: string;
+            /** @description What it waits for, or why it was returned. */
+            message?: string;
+            /** @description Also the name of its node, of its host and of that VM. */
+            name: string;
+            /**
+             * Format: uint64
+             * @description The price of its machine with disk and address, millionths of the cluster's currency per hour.
+             */
+            priceMicrosPerHour?: string;
+            provider: string;
+            /**
+             * Format: date-time
+             * @description When it was requested, RFC 3339.
+             */
+            rentedAt?: string;
+            /**
+             * @description installing, ready, returning, deleting or ended. returning: it is being emptied. ended: nothing is billed any more.
+             * @enum {string}
+             */
+            status: "installing" | "ready" | "returning" | "deleting" | "ended";
+            /**
+             * Format: date-time
+             * @description When its return begins, RFC 3339; empty if it has no end.
+             */
+            until?: string;
+            /**
+             * Format: uint32
+             * @description Instances on it.
+             */
+            vms?: number;
+            /** @description The zone of its machine, as the provider names it; empty while it has none. */
+            zone?: string;
         };
         /** @description A copy of a VM's disks on another host. A backup policy with `replica` keeps it up to date. */
         Replica: {
@@ -4271,6 +4389,13 @@ export interface components {
         RetryOperationRequest: {
             mutation?: components["schemas"]["Mutation"];
             operation?: string;
+        };
+        ReturnHostRequest: {
+            /** @description Delete the machine at once, with its orphaned disks, replicas and the disks of deleted VMs. It must have no VMs and no volumes. */
+            discardDisks?: boolean;
+            /** @description Name or id. */
+            host?: string;
+            mutation?: components["schemas"]["Mutation"];
         };
         RevokeCredentialRequest: {
             /** @description Name or id. */
@@ -5295,6 +5420,13 @@ export interface components {
         TransferLeaderResponse: {
             /** @description The new leader's name. */
             leader?: string;
+        };
+        TrustProviderRequest: {
+            /** @description Whether hosts may be rented there. Those that are rented stay. */
+            hosts?: boolean;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description Name or id. */
+            provider?: string;
         };
         /** @description The NIC of a rented machine: a WireGuard tunnel to an own host, which is its gate. */
         Tunnel: {
@@ -6335,7 +6467,7 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, object_lock, network, price_limit, disks, purge, reboot, detach, expiry, unprotected, unplaceable, schedule or kept_disks. network, price_limit, schedule: a migration to or from a cloud, or the return from one, changes these. kept_disks: after such a return, a newer disk or a rented machine stays. expiry, unprotected: the VM of such a return has an end, or lacks a protection of its successor. network, unprotected: also a far node that gives up its published ports or its replicas. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. object_lock: a store's locks can be bypassed, or are no longer renewed. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
+             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, object_lock, network, price_limit, disks, purge, reboot, detach, expiry, unprotected, unplaceable, schedule or kept_disks. network, price_limit, schedule: a migration to or from a cloud, or the return from one, changes these. kept_disks: after such a return, a newer disk or a rented machine stays. expiry, unprotected: the VM of such a return has an end, or lacks a protection of its successor. network, unprotected: also a far node that gives up its published ports or its replicas. price_limit, purge: also the price of a new rented host, and the deletion of its machine. unprotected: also a provider that becomes trusted with hosts. kept_disks: also a deletion that leaves an older disk of a migrated guest. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. object_lock: a store's locks can be bypassed, or are no longer renewed. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
              * @enum {string}
              */
             what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "lost_writes" | "object_lock" | "network" | "price_limit" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable" | "schedule" | "kept_disks";
@@ -6579,6 +6711,7 @@ export type Issuer = components['schemas']['Issuer'];
 export type JoinRequest = components['schemas']['JoinRequest'];
 export type JoinResponse = components['schemas']['JoinResponse'];
 export type JoiningHost = components['schemas']['JoiningHost'];
+export type KeepHostRequest = components['schemas']['KeepHostRequest'];
 export type LabelHostRequest = components['schemas']['LabelHostRequest'];
 export type LabelSelector = components['schemas']['LabelSelector'];
 export type ListAddressPoolsResponse = components['schemas']['ListAddressPoolsResponse'];
@@ -6617,6 +6750,7 @@ export type ListPoolsResponse = components['schemas']['ListPoolsResponse'];
 export type ListProjectsResponse = components['schemas']['ListProjectsResponse'];
 export type ListProvidersResponse = components['schemas']['ListProvidersResponse'];
 export type ListQueuesResponse = components['schemas']['ListQueuesResponse'];
+export type ListRentedHostsResponse = components['schemas']['ListRentedHostsResponse'];
 export type ListReplicasResponse = components['schemas']['ListReplicasResponse'];
 export type ListSavingsResponse = components['schemas']['ListSavingsResponse'];
 export type ListSettingsResponse = components['schemas']['ListSettingsResponse'];
@@ -6706,8 +6840,10 @@ export type RemoveMemberRequest = components['schemas']['RemoveMemberRequest'];
 export type RenameVmRequest = components['schemas']['RenameVmRequest'];
 export type RenameVolumeRequest = components['schemas']['RenameVolumeRequest'];
 export type Rent = components['schemas']['Rent'];
+export type RentHostRequest = components['schemas']['RentHostRequest'];
 export type RentOffer = components['schemas']['RentOffer'];
 export type Rental = components['schemas']['Rental'];
+export type RentedHost = components['schemas']['RentedHost'];
 export type Replica = components['schemas']['Replica'];
 export type ResourceCapacity = components['schemas']['ResourceCapacity'];
 export type ResourceForecast = components['schemas']['ResourceForecast'];
@@ -6718,6 +6854,7 @@ export type ResumeOperationRequest = components['schemas']['ResumeOperationReque
 export type ResumeVmGroupRequest = components['schemas']['ResumeVmGroupRequest'];
 export type Retention = components['schemas']['Retention'];
 export type RetryOperationRequest = components['schemas']['RetryOperationRequest'];
+export type ReturnHostRequest = components['schemas']['ReturnHostRequest'];
 export type RevokeCredentialRequest = components['schemas']['RevokeCredentialRequest'];
 export type RotateAuthorityRequest = components['schemas']['RotateAuthorityRequest'];
 export type RoundTrip = components['schemas']['RoundTrip'];
@@ -6782,6 +6919,7 @@ export type Ticket = components['schemas']['Ticket'];
 export type Token = components['schemas']['Token'];
 export type TransferLeaderRequest = components['schemas']['TransferLeaderRequest'];
 export type TransferLeaderResponse = components['schemas']['TransferLeaderResponse'];
+export type TrustProviderRequest = components['schemas']['TrustProviderRequest'];
 export type Tunnel = components['schemas']['Tunnel'];
 export type UndeleteVmRequest = components['schemas']['UndeleteVmRequest'];
 export type UndeleteVolumeRequest = components['schemas']['UndeleteVolumeRequest'];

@@ -104,6 +104,7 @@ const VM: Command["options"] = {
   "rent.machine": option("machine", null),
   "rent.sharedCpus": toggle("shared-cpus"),
   "rent.spot": toggle("spot"),
+  "rent.nested": toggle("nested"),
 };
 
 const TEMPLATE: Command["options"] = {

@@ -71,6 +71,17 @@ export const adminTexts = {
     title: (name: string) => `Does ${name} run nowhere else?`,
     effect: "This passive copy becomes the VM, and stays stopped until you start it. If the VM still runs at another site or in a cloud, or starts there later, it runs twice, each with its own data.",
   },
+  rentedHosts: {
+    title: "Rented hosts",
+    machine: "Machine",
+    machineIn: (type: string, zone: string) => `${type} in ${zone}`,
+    cost: "Cost",
+    end: "End",
+    message: "Message",
+    giveBack: "Return",
+    returnTitle: (name: string) => `Return ${name}`,
+    returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then.",
+  },
   hostDevices: {
     title: "Devices",
     description: "Device",

@@ -93,6 +93,7 @@ const VM: Section[] = [
       "rent.machine": [providers.machine, "Empty: the cheapest that is large enough."],
       "rent.sharedCpus": ["Allow shared cores, which are cheaper and slow under steady load"],
       "rent.spot": [groupFields.spot],
+      "rent.nested": ["Rent only a machine in which KVM works"],
     },
   ],
 ];

@@ -73,6 +73,9 @@ const OTHER_STATES: Record<string, Appearance> = {
   detaching: ["busy", "half"],
   restoring: ["busy", "half"],
   taking: ["busy", "half"],
+  installing: ["busy", "half"],
+  returning: ["busy", "half"],
+  ended: ["still", "check"],
 };
 
 const SHAPES: Record<Shape, preact.JSX.Element> = {

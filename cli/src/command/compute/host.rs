@@ -7,6 +7,7 @@ mod foreign;
 mod label;
 mod power;
 mod problems;
+pub(super) mod rented;
 pub(crate) mod selection;
 
 use anyhow::Result;
@@ -127,6 +128,35 @@ pub enum HostVerb {
         /// Only check that the wake program succeeds, while the host is on.
         #[arg(long)]
         test: bool,
+    },
+    /// Rent a machine that becomes a host, so that VMs can migrate there live. Experimental.
+    ///
+    /// The command shows the price and asks first. The host is returned at its end, or when it has been empty for 30
+    /// minutes. The provider needs `provider update --trust-hosts` once.
+    #[command(
+        after_help = "Example:\n  novacron host rent aws --vcpus 16 --memory 64G --disk 500G --for shop --until 14d"
+    )]
+    Rent(Box<rented::RentFlags>),
+    /// List the rented hosts with their cost and end, and the last that were returned.
+    Rentals,
+    /// Migrate the VMs away from a rented host, and delete its machine.
+    ///
+    /// The machine stays, and is billed, for as long as it has any disk.
+    Return {
+        /// The name or id of the host.
+        name: String,
+        /// Delete the machine at once, with its orphaned disks, its replicas and the disks of deleted VMs. It must have
+        /// no VMs and no volumes.
+        #[arg(long)]
+        discard_disks: bool,
+    },
+    /// Change the end of a rented host, or cancel its return.
+    Keep {
+        /// The name or id of the host.
+        name: String,
+        /// When its return begins: a time from now such as 14d, a date, or `none`.
+        #[arg(long, value_name = "TIME", value_parser = crate::when::until)]
+        until: Option<String>,
     },
     /// Set or remove labels of a host.
     ///
@@ -258,6 +288,12 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Devices { name, cleaned } => devices::run(session, name, cleaned).await,
         HostVerb::Sleep { name } => power::sleep(session, &name).await,
         HostVerb::Wake { name, test } => power::wake(session, &name, test).await,
+        HostVerb::Rent(flags) => Box::pin(rented::rent(session, *flags)).await,
+        HostVerb::Rentals => rented::show_all(session).await,
+        HostVerb::Return { name, discard_disks } => {
+            Box::pin(rented::give_back(session, name, discard_disks)).await
+        }
+        HostVerb::Keep { name, until } => rented::keep(session, name, until).await,
         HostVerb::Label(flags) => label::run(session, flags).await,
         HostVerb::Update { name, description } => {
             session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;

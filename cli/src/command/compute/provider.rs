@@ -167,6 +167,10 @@ pub struct UpdateFlags {
     /// no limit.
     #[arg(long, value_name = "AMOUNT", value_parser = budget::parse_for_provider)]
     budget: Option<v1::BudgetChange>,
+    /// Allow `host rent` there. Whoever can read the disk of a rented host owns the cluster, and can read its backups.
+    /// `--trust-hosts=false` forbids further ones.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    trust_hosts: Option<bool>,
 }
 
 const COLUMNS: &[Column] = &[
@@ -299,6 +303,7 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
         session.ensure_protocol("--budget", protocol::COSTS).await?;
     }
     let with_regions = change.with_regions(session).await?;
+    let trust = change.trust_hosts;
     let mut request = change.request()?;
     if let Some(provider) = with_regions {
         request.regions = provider.regions;
@@ -306,7 +311,17 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     }
 
     // Without options the call accepts new prices, which are no part of the provider.
-    if request != (v1::UpdateProviderRequest { provider: name.clone(), ..Default::default() }) {
+    let has_options =
+        request != (v1::UpdateProviderRequest { provider: name.clone(), ..Default::default() });
+    if let Some(hosts) = trust {
+        if has_options {
+            let text =
+                "--trust-hosts is a change of its own; give the other options in another command";
+            return Err(crate::exit::Exit::Usage(text.to_owned()).into());
+        }
+        return super::host::rented::trust(session, name, hosts).await;
+    }
+    if has_options {
         session.track("provider", &[("name", &name)]).await;
     }
     if !request.credentials.is_empty() || request.node_role {

@@ -228,6 +228,13 @@ pub(crate) fn next_rental(
         // Changing the type requires a stop, which a spot machine does not survive.
         return Err("rented, and a spot machine cannot be changed; create a new VM".to_owned());
     }
+    let is_nested = |spec: &VmSpec| spec.rent.as_ref().is_some_and(|rent| rent.nested);
+    if is_nested(&vm.spec) != is_nested(&instance.spec) {
+        return Err(
+            "rented, and a machine gets nested virtualization when it is launched; create a new VM"
+                .to_owned(),
+        );
+    }
     match state.rental(vm, host) {
         _ if is_same && is_first_update => Ok(Some(old.clone())),
         Ok(new) => {

@@ -64,6 +64,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     join.far.iter().try_for_each(|far| far.check(state))?;
     draft.ensure_below_limit("nodes", state.nodes.len(), limit::NODES_MAX)?;
     let id = draft.index();
+    let far = crate::hooks::work_of_joiner(state, token.id).or(join.far);
     draft.add_effect(Effect::TokenUsed(token.id, id));
     draft.put(Node {
         id,
@@ -78,7 +79,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         refused_hosts: BTreeMap::new(),
         problems: Vec::new(),
         has_maintenance_program: false,
-        far: join.far,
+        far,
         reached_stores: BTreeSet::new(),
         joined_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,

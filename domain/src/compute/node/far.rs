@@ -37,7 +37,7 @@ pub struct Far {
 }
 
 impl Far {
-    pub(super) fn check(&self, state: &State) -> Result<(), Rejected> {
+    pub(crate) fn check(&self, state: &State) -> Result<(), Rejected> {
         let unknown = self.projects.iter().filter(|name| !state.projects.contains_key(*name));
         let violations = unknown.map(|name| {
             let message = format!("there is no project {name}; see `novacron project list`");
@@ -138,6 +138,9 @@ pub(super) fn set(draft: &mut Draft, id: NodeId, far: Option<Far>) -> Result<(),
         far.check(state)?;
         ensure_can_be_far(state, &old)?;
         machines(state, id).try_for_each(|host| ensure_vms_may_stay(state, far, host))?;
+    } else if hooks::is_rented(state, id) {
+        let message = format!("node {} runs in a rented host, and so stays far", old.name);
+        return Err(Rejected::new(Reason::HostUnfit, message));
     }
 
     let is_far = far.is_some();

@@ -188,6 +188,13 @@ pub enum ProviderCommand {
         /// Millionths of the cluster's currency; 0 makes it free. `None` restores the list prices.
         micros: Option<u64>,
     },
+    /// Allow or forbid further rented hosts. Since protocol 8.
+    TrustHosts {
+        /// The provider.
+        provider: ProviderId,
+        /// See [`Provider::trusts_hosts`](super::Provider::trusts_hosts).
+        trusts_hosts: bool,
+    },
 }
 
 impl ResourceCommand for ProviderCommand {
@@ -204,6 +211,7 @@ impl ResourceCommand for ProviderCommand {
                 .needs_if(!budget_micros.is_keep(), Feature::Costs)
                 .needs_if(options.is_some(), Feature::ProviderOptions),
             ProviderCommand::SetExtraPrice { .. } => Facts::ADMIN.needs(Feature::Costs),
+            ProviderCommand::TrustHosts { .. } => Facts::ADMIN.needs(Feature::RentedHosts),
             ProviderCommand::OffersDoubted { .. } => Facts::NODE.needs(Feature::Costs),
             ProviderCommand::AdjustPrices { .. }
             | ProviderCommand::SetCurrency { .. }

@@ -38,7 +38,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             #[rustfmt::skip]
             let row = Provider {
                 id: provider, name, kind, endpoint, account, credentials, credentials_wall_ms, limit, images, prices,
-                epoch, refusal, updated, budget_micros: None, options, revision,
+                epoch, refusal, updated, budget_micros: None, options, trusts_hosts: false, revision,
             };
             create(draft, row, zones)
         }
@@ -70,6 +70,12 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             let epoch = draft.state().epoch;
             let new =
                 Provider { epoch, ..Provider::clone(find_provider(draft.state(), provider)?) };
+            put(draft, new);
+            Ok(())
+        }
+        ProviderCommand::TrustHosts { provider, trusts_hosts } => {
+            let old = find_provider(draft.state(), provider)?;
+            let new = Provider { trusts_hosts, ..Provider::clone(old) };
             put(draft, new);
             Ok(())
         }

@@ -1,6 +1,9 @@
 //! Chooses the machine type for a VM in a provider's zone. The zone is stored as a host.
 
-use super::{Allowance, Rental, RentalPolicy, Spend, SpotTerms, backoff_key, format_per_hour};
+use super::{
+    Allowance, Rental, RentalPolicy, Spend, SpotTerms, backoff_key, format_per_hour,
+    nesting::can_nest,
+};
 use crate::{
     State,
     cost::Room,
@@ -146,6 +149,9 @@ impl Constraints<'_> {
         };
         Err(first_refusal.unwrap_or_else(|| match &self.rent.machine_type {
             Some(machine) => format!("without machine type {machine} in this size{disk}"),
+            None if self.rent.nested => {
+                format!("without a machine type of this size that can run guests{disk}")
+            }
             None => format!("without a machine type of this size{disk}"),
         }))
     }
@@ -156,6 +162,9 @@ impl Constraints<'_> {
         offer.fits(spec.vcpus, spec.memory_mib, is_requested_type || rent.allow_shared_cpu)
             && offer.disk_mib >= self.disk_mib
             && (is_requested_type || rent.machine_type.is_none())
+            && (is_requested_type
+                || !rent.nested
+                || can_nest(self.provider.kind.as_str(), &offer.machine_type))
     }
 
     /// The most that the VM's machine may cost.

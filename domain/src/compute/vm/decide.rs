@@ -123,10 +123,8 @@ fn set_power_state(
         let message = format!("VM {} is not running; start it first", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
-    if kind != Kind::Kill {
-        let act = if kind == Kind::Pause { Act::Pause } else { Act::Power };
-        draft.state().ensure_allowed(&vm, act)?;
-    }
+    let act = if kind == Kind::Pause { Act::Pause } else { Act::Power };
+    draft.state().ensure_allowed(&vm, if kind == Kind::Kill { Act::Kill } else { act })?;
     if matches!(kind, Kind::Stop | Kind::Kill) {
         ensure_stoppable(draft.state(), &vm)?;
     }

@@ -276,6 +276,7 @@ impl VmSpec {
             .needs_if(!self.disk_limits.is_unlimited(), Feature::RateLimits)
             .needs_if(self.needs_new_hardware(), Feature::AnyGuest)
             .needs_if(self.rent.is_some(), Feature::Renting)
+            .needs_if(self.rent.as_ref().is_some_and(|rent| rent.nested), Feature::RentedHosts)
             .needs_if(self.until_wall_ms.is_some(), Feature::Costs)
             .needs_if(self.placement.has_demands(), Feature::PlaceRules)
             .needs_if(!self.description.is_empty(), Feature::Descriptions)

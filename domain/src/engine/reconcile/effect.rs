@@ -204,7 +204,10 @@ impl Effect {
             Effect::UpgradeKeptVms => crate::vm_group::upgrade_kept(draft),
             Effect::UpgradeCosts => cost::upgrade(draft),
             Effect::ReleaseHolds => cost::release_holds(draft),
-            Effect::TokenUsed(id, by) => token::mark_used(draft, id, by),
+            Effect::TokenUsed(id, by) => {
+                token::mark_used(draft, id, by);
+                crate::rented_host::record_join(draft, id, by);
+            }
             Effect::NodeRemoved(id) => {
                 host::node_removed(draft, id);
                 image::forget_holder(draft, id);

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HostPrice, HostPricePatch, PowerPrice, host_share::bill_hosts_until_now};
 use crate::{
-    Draft, Revision, hooks,
+    Draft, Revision, State, hooks,
     host::Host,
     id::HostId,
     limit,
@@ -58,7 +58,7 @@ fn set_host_prices(
         let host =
             draft.state().hosts.get(id).ok_or_else(|| Rejected::not_found(Host::KIND, id))?;
         let price = patch.map(|patch| patch.apply(draft.state(), *id));
-        check_host_price(host, price.as_ref())?;
+        check_host_price(draft.state(), host, price.as_ref())?;
         prices.push((*id, price));
     }
     bill_hosts_until_now(draft);
@@ -72,11 +72,13 @@ fn set_host_prices(
     Ok(())
 }
 
-fn check_host_price(host: &Host, price: Option<&HostPrice>) -> Result<(), Rejected> {
+fn check_host_price(state: &State, host: &Host, price: Option<&HostPrice>) -> Result<(), Rejected> {
     let is_zero =
         |it: &HostPrice| it.purchase_micros == 0 && it.watts == 0 && it.monthly_micros == 0;
     let message = if host.zone().is_some() {
         format!("{} is a provider's zone; correct its prices with `novacron price set`", host.name)
+    } else if price.is_some() && crate::hooks::is_rented(state, host.node) {
+        format!("{} is rented, and its machine is billed already; leave it out", host.name)
     } else if price.is_some_and(is_zero) {
         format!(
             "{} would cost nothing; give a purchase price, watts or a monthly amount",

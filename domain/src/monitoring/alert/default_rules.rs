@@ -56,7 +56,7 @@ const RULES_OF_PROTOCOL_7: [DefaultRule; 1] = [
 ];
 
 #[rustfmt::skip]
-const RULES_OF_PROTOCOL_8: [DefaultRule; 7] = [
+const RULES_OF_PROTOCOL_8: [DefaultRule; 8] = [
     ("pool-full", Signal::PoolUsedPercent, RuleCondition::Above(99), 0, Severity::Critical,
         "the storage pool is full, and VMs that need more space in it wait: free space there, or enlarge it"),
     ("audit-receiver-failing", Signal::FailingAuditReceivers, RuleCondition::Above(0), 60_000, Severity::Warning,
@@ -70,6 +70,8 @@ const RULES_OF_PROTOCOL_8: [DefaultRule; 7] = [
     // It waits for a new machine to boot and to install its packages.
     ("vm-tunnel-down", Signal::VmTunnelDown, RuleCondition::Above(0), 600_000, Severity::Warning,
         "the rented VM has been cut off from its network for 10 minutes"),
+    ("host-not-returned", Signal::HostReturnHeldUp, RuleCondition::Above(0), 600_000, Severity::Warning,
+        "the return of the rented host has been held up for 10 minutes, and its machine is still billed"),
     ("shutdown-unfinished", Signal::ClusterShutDown, RuleCondition::Above(0), 1_800_000, Severity::Warning,
         "the nodes have run for 30 minutes since a shutdown, which has not ended: see `novacron cluster status`"),
 ];

@@ -164,6 +164,10 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let vms = vms.filter(|vm| selector.selects(vm) && state.phase(vm) == Phase::Running);
             vms.map(|vm| (Subject::Vm(vm.id), tunnel_outage(state, vm).is_some().into())).collect()
         }
+        Signal::HostReturnHeldUp => {
+            let rows = state.rented_hosts.values().filter(|row| state.vms.contains_key(&row.vm));
+            rows.map(|row| (Subject::Vm(row.vm), state.is_return_held_up(row).into())).collect()
+        }
         Signal::VmReplicaOverdue => {
             let vms = state.replicas.keys().filter_map(|vm| state.vms.get(vm));
             let vms = vms.filter(|vm| selector.selects(vm));

@@ -93,6 +93,8 @@ pub enum Signal {
     ClusterShutDown,
     /// Whether the tunnel of a running rented VM carries no packets.
     VmTunnelDown,
+    /// Whether a rented host is still billed after its return has begun, and none of its VMs is migrating.
+    HostReturnHeldUp,
 }
 
 variants!(Signal: ALL);
@@ -163,6 +165,11 @@ impl Signal {
             Signal::VmTunnelDown => vm_signal(
                 "vm-tunnel-down",
                 "1 for a running rented VM that is cut off from its network, 0 for one that is on it",
+            ),
+            Signal::HostReturnHeldUp => boolean_signal(
+                "host-return-held-up",
+                "VM",
+                "1 for the machine of a rented host that is being returned while none of its VMs migrates, else 0",
             ),
             Signal::HostUp => SignalDefinition {
                 name: "host-up",
@@ -392,6 +399,7 @@ impl Signal {
             | Signal::RotationPending
             | Signal::ClusterShutDown => Some(Feature::NodeProblems),
             Signal::VmTunnelDown => Some(Feature::Gates),
+            Signal::HostReturnHeldUp => Some(Feature::RentedHosts),
             Signal::AdviceUndone => Some(Feature::Advice),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
             Signal::VmBackupOverdue

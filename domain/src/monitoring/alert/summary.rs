@@ -93,6 +93,9 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
         (Signal::VmTunnelDown, Subject::Vm(id)) => {
             crate::network::tunnel_outage(state, state.vms.get(id)?)
         }
+        (Signal::HostReturnHeldUp, Subject::Vm(id)) => {
+            Some(state.rented_host_message(state.rented_hosts.get(id)?))
+        }
         (Signal::RotationPending, Subject::Cluster) => progress(state, state.rotation()?.operation),
         (Signal::ClusterShutDown, Subject::Cluster) => progress(state, state.shutdown()?.operation),
         _ => None,

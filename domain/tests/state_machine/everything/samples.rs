@@ -31,6 +31,8 @@ const MODELLED: &[&str] = &[
     "node.report",
     "node.set-far",
     "node.reached-stores",
+    "rented-host.",
+    "provider.trust-hosts",
     "replica.complete",
     "replica.removed",
     "replica.released",

@@ -45,6 +45,7 @@ mod tests {
         let frankfurt = for_region("eu-central-1").unwrap();
         assert_eq!(frankfurt.date_ms, 1_740_873_600_000, "2025-03-02");
         assert_eq!(frankfurt.micros_per_hour["t3a.nano"], 5_400);
+        assert!(frankfurt.micros_per_hour.contains_key("m7i.large"), "a type that can nest");
         assert_eq!(for_region("eu-central-9"), None);
         assert_eq!(for_region("#"), None);
     }

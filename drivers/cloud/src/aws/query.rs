@@ -207,6 +207,9 @@ pub(super) fn run_instances(wanted: &MachineRequest, image: &Image, nic: Option<
     if is_burstable(&wanted.machine_type) {
         query = query.with("CreditSpecification.CpuCredits", "standard");
     }
+    if wanted.nested {
+        query = query.with("CpuOptions.NestedVirtualization", "enabled");
+    }
     if !wanted.user_data.is_empty() {
         query = query.with("UserData", BASE64_STANDARD.encode(&wanted.user_data));
     }

@@ -46,6 +46,7 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("team".to_owned(), "a & b".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }
@@ -61,6 +62,12 @@ fn run_spot() -> Query {
     let groups = ["sg-1".to_owned()];
     let nic = Nic { subnet: "subnet-1", security_groups: &groups, has_public_address: false };
     query::run_instances(&wanted, &images.images_set.item[0], Some(nic))
+}
+
+fn run_nested() -> Query {
+    let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
+    let wanted = MachineRequest { nested: true, ..wanted("m8i.large", 1024) };
+    query::run_instances(&wanted, &images.images_set.item[0], None)
 }
 
 #[test]
@@ -128,6 +135,15 @@ fn spot_request_terminates_on_preemption() {
     assert!(actual.contains(expected), "{actual}");
 }
 
+#[test]
+fn nested_virtualisation_is_enabled_only_on_request() {
+    let nested = run_nested().body();
+    assert!(nested.contains("&CpuOptions.NestedVirtualization=enabled&"), "{nested}");
+
+    let plain = run("m8i.large", 1024).body();
+    assert!(!plain.contains("CpuOptions"), "{plain}");
+}
+
 /// Builds every EC2 request, each with all its optional parameters.
 fn all_queries() -> Vec<Query> {
     vec![
@@ -143,6 +159,7 @@ fn all_queries() -> Vec<Query> {
         run("t3.nano", 1 << 20),
         query::tag("i-1", &key()),
         run_spot(),
+        run_nested(),
         query::spot_prices(&["m5.large"], jiff::Timestamp::UNIX_EPOCH).page(Some("next")),
         query::start("i-1"),
         query::stop("i-1", true),

@@ -43,6 +43,7 @@ mod tests {
         let amsterdam = for_region("westeurope").unwrap();
         assert_eq!(amsterdam.date_ms, 1_781_740_800_000, "2026-06-18");
         assert_eq!(amsterdam.micros_per_hour["Standard_D2as_v5"], 104_000);
+        assert!(amsterdam.micros_per_hour.contains_key("Standard_D2s_v4"), "a type that can nest");
         assert_eq!(for_region("westeurope9"), None);
         assert_eq!(for_region("#"), None);
     }

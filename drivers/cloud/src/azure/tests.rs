@@ -165,6 +165,7 @@ pub(super) fn wanted(image: &str) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

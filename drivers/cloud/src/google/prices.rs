@@ -43,6 +43,10 @@ mod tests {
         }
         assert_eq!(tariff("europe-west3").unwrap().disk_micros_per_gib_month, 120_000);
         assert_eq!(for_region("europe-west3").unwrap().micros_per_hour["e2-standard-2"], 86_336);
+        assert!(
+            for_region("europe-west3").unwrap().micros_per_hour.contains_key("n2-standard-2"),
+            "a type that can nest"
+        );
         assert_eq!(for_region("europe-west99"), None);
     }
 }

@@ -212,6 +212,10 @@ pub(super) fn insert(
         body["scheduling"] =
             json!({ "provisioningModel": SPOT, "instanceTerminationAction": "STOP" });
     }
+    if wanted.nested {
+        body["advancedMachineFeatures"] = json!({ "enableNestedVirtualization": true });
+    }
+
     let path = format!("zones/{zone}/instances");
     let call = Call::change("instances.insert", Method::POST, path);
     Call {

@@ -47,6 +47,7 @@ fn wanted(name: &str, labels: &[(&str, &str)]) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: labels.collect(),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }
@@ -62,6 +63,12 @@ fn insert(labels: &[(&str, &str)]) -> Call {
 
 fn insert_spot() -> Call {
     let wanted = MachineRequest { spot_max_micros: Some(50_000), ..wanted("web", &[]) };
+    insert_with(&wanted, &Options::default())
+}
+
+fn insert_nested() -> Call {
+    let machine_type = "n2-standard-2".to_owned();
+    let wanted = MachineRequest { machine_type, nested: true, ..wanted("web", &[]) };
     insert_with(&wanted, &Options::default())
 }
 
@@ -90,6 +97,7 @@ fn every_request_agrees_with_the_vendors_description() {
         request::console(ID),
         insert(&[("tier", "front")]),
         insert_spot(),
+        insert_nested(),
         insert_with(&wanted("web", &[]), &private()),
         network(&private()).lookup().unwrap(),
         network(&Options { network: Some("own".to_owned()), ..Options::default() })
@@ -156,6 +164,13 @@ fn scheduling_is_set_only_for_spot_machines() {
     let scheduling = |call: Call| call.body.unwrap()["scheduling"].clone();
     let expected = json!({ "provisioningModel": "SPOT", "instanceTerminationAction": "STOP" });
     assert_eq!((scheduling(insert(&[])), scheduling(insert_spot())), (Value::Null, expected));
+}
+
+#[test]
+fn nested_virtualisation_is_enabled_only_on_request() {
+    let features = |call: Call| call.body.unwrap().get("advancedMachineFeatures").cloned();
+    assert_eq!(features(insert_nested()), Some(json!({ "enableNestedVirtualization": true })));
+    assert_eq!(features(insert(&[])), None);
 }
 
 #[test]

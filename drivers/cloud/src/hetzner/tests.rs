@@ -180,6 +180,7 @@ fn wanted(disk_mib: u32) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("tier".to_owned(), "front".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

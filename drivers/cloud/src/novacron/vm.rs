@@ -117,6 +117,7 @@ mod tests {
             user_data: b"#cloud-config".to_vec(),
             labels: BTreeMap::from([("tier".to_owned(), "gold".to_owned())]),
             spot_max_micros: None,
+            nested: false,
             startup_script: String::new(),
         }
     }

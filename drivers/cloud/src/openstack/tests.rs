@@ -152,6 +152,7 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
         user_data: b"#cloud-config".to_vec(),
         labels: BTreeMap::from([("example.org/tier".to_owned(), "front".to_owned())]),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

@@ -167,6 +167,7 @@ fn wanted() -> MachineRequest {
         user_data: b"#cloud-config\nuser: ann\nssh_authorized_keys: [a b]\n".to_vec(),
         labels: BTreeMap::new(),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

@@ -204,6 +204,7 @@ mod tests {
             user_data: Vec::new(),
             labels: Default::default(),
             spot_max_micros: None,
+            nested: false,
             startup_script: String::new(),
         }
     }

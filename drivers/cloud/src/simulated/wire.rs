@@ -110,6 +110,7 @@ impl CreateRequest {
             startup_script: String::new(),
             labels: BTreeMap::new(),
             spot_max_micros: self.spot_max,
+            nested: false,
         })
     }
 }

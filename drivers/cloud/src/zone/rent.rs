@@ -168,6 +168,7 @@ impl ZoneDriver {
             startup_script,
             labels: launch.spec.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
             spot_max_micros: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
+            nested: launch.spec.rent.as_ref().is_some_and(|policy| policy.nested),
         };
         // Finding the image took time, so check the fence again.
         self.check_launch(launch, rental)?;

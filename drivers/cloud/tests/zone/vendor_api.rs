@@ -72,6 +72,7 @@ pub fn wanted(vm: u64, image: &str) -> MachineRequest {
         user_data: Vec::new(),
         labels: BTreeMap::new(),
         spot_max_micros: None,
+        nested: false,
         startup_script: String::new(),
     }
 }

@@ -3,6 +3,7 @@
 
 mod cloud_migration;
 mod far;
+mod rented_host;
 
 use std::collections::BTreeMap;
 
@@ -57,6 +58,10 @@ impl CallerView {
             self.rollout(before, new)
         } else if let Change::Operation(Row::Put(new)) = change {
             self.lost_writes(before, new)
+        } else if let Change::RentedHost(Row::Put(new)) = change {
+            rented_host::of_change(before, self.state(), new).filter(|_| self.sees_row(&**new))
+        } else if let Change::Provider(Row::Put(new)) = change {
+            rented_host::new_trust(before, new).filter(|_| self.sees_row(&**new))
         } else if let Change::BackupStore(Row::Put(new)) = change {
             weak_locks(before, new).filter(|_| self.sees_row(&**new))
         } else if let Change::Credential(Row::Put(new)) = change {

@@ -10,6 +10,7 @@ use super::check_part;
 /// What a user does, and the acts that it consists of.
 const ROWS: &[(&str, &[Act])] = &[
     ("start, shut down, reboot, resume", &[Act::Power]),
+    ("power off", &[Act::Kill]),
     ("pause", &[Act::Pause]),
     ("set a schedule", &[Act::Schedule]),
     ("rename", &[Act::Rename]),
@@ -69,6 +70,7 @@ const fn column(condition: Condition) -> (&'static str, &'static str) {
             "open volume",
             "One of its volumes was found open after a restore, perhaps by another guest.",
         ),
+        Condition::HostMachine => ("rented host", "It is the machine of a rented host."),
         Condition::Member => ("member", "It belongs to a VM group."),
         Condition::Replaceable => {
             ("unprotected", "It belongs to a VM group, and is not protected.")

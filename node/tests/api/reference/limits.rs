@@ -323,6 +323,8 @@ fn rows() -> Vec<(&'static str, String)> {
         ("absence that a node can announce", format_time(limit::ABSENCE_MS_MAX)),
         ("time until a host is fenced", format_setting(Key::FencingAfterMs)),
         ("time until a far host is fenced", format_setting(Key::FarFencingAfterMs)),
+        ("time for a rented host to become ready", format_setting(Key::RentedHostSetupMs)),
+        ("time until an empty rented host is returned", format_setting(Key::RentedHostIdleMs)),
         ("time for a sleeping host to wake", format_setting(Key::HostWakeMs)),
         ("VMs that fail over at once", format_setting(Key::FailoversParallel)),
         ("storage pools of a host", format_count(limit::HOST_POOLS_MAX)),

@@ -42,6 +42,7 @@ pub fn read_cloud_rent(
         machine_type: text(rent.machine),
         allow_shared_cpu: rent.shared_cpus,
         spot: rent.spot,
+        nested: rent.nested,
     }
 }
 

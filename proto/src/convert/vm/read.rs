@@ -204,6 +204,7 @@ fn read_rent(problems: &mut Problems, rent: v1::Rent) -> RentalPolicy {
         machine_type: text(rent.machine),
         allow_shared_cpu: rent.shared_cpus,
         spot: rent.spot,
+        nested: rent.nested,
     }
 }
 

@@ -23,6 +23,7 @@ import { type Column, Table } from "../../ui/table";
 import { mib, percent } from "../../ui/units";
 import { type SearchData, parse, matchesFilter } from "../vms/filter";
 import { hostState, isZone } from "./load";
+import { RentedHosts } from "./rented";
 
 const t = text.hosts;
 const c = text.columns;
@@ -96,6 +97,7 @@ export function Hosts() {
         menu={hasHostMenu() ? openHostMenu : undefined}
         empty={<p>{all.length ? text.vms.none : hosts.complete ? t.none : text.vms.loading}</p>}
       />
+      <RentedHosts />
       {zones.length > 0 && (
         <section>
           <h2>{t.zones}</h2>

@@ -3,6 +3,7 @@
 //! The VM is an ordinary one with an end. So all limits apply, and the cluster deletes it if this command is killed.
 
 mod guest;
+mod nesting;
 mod plan;
 mod redact;
 mod report;
@@ -51,6 +52,9 @@ pub struct Check {
     /// Put the VM on this network of the project, and check its tunnel.
     #[arg(long, value_name = "NETWORK")]
     nic: Option<String>,
+    /// Use a machine that `host rent` would take, and check that KVM runs in it. It does not join the cluster.
+    #[arg(long)]
+    host: bool,
     /// How long the guest may take to answer after each boot.
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = when::duration)]
     boot_timeout: Duration,
@@ -82,7 +86,16 @@ pub(super) async fn run(session: &Session, options: Check) -> Result<()> {
     session.ensure_protocol("provider check", protocol::COSTS).await?;
 
     let provider = super::get(session, options.name.clone()).await?;
-    let mut report = Report::new(&provider);
+    if options.host {
+        session.ensure_protocol("--host", domain::Feature::RentedHosts.protocol()).await?;
+        if !domain::rental::has_nesting(&provider.kind) {
+            bail!(Exit::Usage(format!(
+                "--host: no hosts can be rented at a provider of the kind {}",
+                provider.kind
+            )));
+        }
+    }
+    let mut report = Report::new(&provider, options.host);
     let plan = plan::check(session, &options, provider, &mut report).await?;
 
     // A file that cannot be written must fail the command while it is free.

@@ -56,6 +56,9 @@ pub(super) fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
         let none = if used.budget_micros.is_none() { "none; " } else { "" };
         println!("budget     {none}{}", budget::describe(used));
     }
+    if provider.trusts_hosts {
+        println!("hosts      may be rented there");
+    }
     show_prices(provider);
     println!("foreign    {}, which NovaCron never changes", provider.foreign);
     for image in &provider.images {

@@ -82,13 +82,13 @@ impl State {
         Some(reason.to_owned())
     }
 
-    fn only_image_on(&self, host: &Host) -> Option<&Name> {
+    pub(crate) fn only_image_on(&self, host: &Host) -> Option<&Name> {
         let mut held = self.images.values().filter(|image| image.holders.contains(&host.node));
         Some(&held.find(|image| !image.holders.iter().any(|node| self.is_dependable(*node)))?.name)
     }
 
     /// Names data that only this host has, and that does not leave with its VMs.
-    fn only_copy_on(&self, host: &Host) -> Option<String> {
+    pub(crate) fn only_copy_on(&self, host: &Host) -> Option<String> {
         let is_here = |vm: VmId| self.instance_of(vm).is_some_and(|it| it.host == host.id);
         let volumes = self.indexes.volumes_by_host.range((host.id, VolumeId::nil())..);
         let volumes = volumes.take_while(|(other, _)| *other == host.id);

@@ -72,7 +72,7 @@ impl State {
     }
 
     /// Returns the address that a gate dials, or why it dials none.
-    pub(super) fn tunnel_endpoint(&self, instance: &Instance) -> Result<SocketAddr, String> {
+    pub(crate) fn tunnel_endpoint(&self, instance: &Instance) -> Result<SocketAddr, String> {
         let host = self.hosts.get(&instance.host);
         let provider = host.and_then(|host| rented::provider_of(self, host));
         let provider = provider.ok_or("its machine has no provider")?;

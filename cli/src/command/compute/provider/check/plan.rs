@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use tonic::Code;
 
 use super::{
-    Check, LIFETIME, guest,
+    Check, LIFETIME, guest, nesting,
     report::{Observation, Report, Step, Summary},
     wait::Wait,
 };
@@ -57,6 +57,10 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    pub(super) fn is_for_host(&self) -> bool {
+        self.spec.rent.as_ref().is_some_and(|rent| rent.nested)
+    }
+
     fn machines(&self) -> impl Iterator<Item = &Machine> {
         std::iter::once(&self.first).chain(&self.larger)
     }
@@ -363,7 +367,8 @@ impl<'a> FreeChecks<'a> {
             provider: self.provider.name.clone(),
             region: self.options.region.clone().unwrap_or_default(),
             machine: self.options.machine.clone().unwrap_or_default(),
-            shared_cpus: true,
+            shared_cpus: !self.options.host,
+            nested: self.options.host,
             ..Default::default()
         };
         // Without this label, own hosts would come first.
@@ -372,12 +377,17 @@ impl<'a> FreeChecks<'a> {
             ..Default::default()
         };
 
+        let mut user_data = guest::user_data(&self.provider, word);
+        if self.options.host {
+            user_data.push_str(&nesting::script(word));
+        }
+
         v1::VmSpec {
             vcpus: 1,
             memory_mib: MEMORY_MIB,
             image: self.options.image.clone(),
             nics: vec![nic::on(self.options.nic.as_deref().unwrap_or("nat"))],
-            user_data: guest::user_data(&self.provider, word),
+            user_data,
             description: "Rented by `novacron provider check`.".to_owned(),
             rent: Some(rent),
             placement: Some(placement),
@@ -393,7 +403,10 @@ impl<'a> FreeChecks<'a> {
             .await?;
 
         spec.rent.get_or_insert_default().region.clone_from(&first.region);
-        let larger = self.choose_larger(spec.clone(), &first).await;
+        let larger = match self.options.host {
+            true => Err(Observation::not_checked("a host is never resized")),
+            false => self.choose_larger(spec.clone(), &first).await,
+        };
 
         // The user agrees to this type and this price.
         let rent = spec.rent.get_or_insert_default();

@@ -27,6 +27,8 @@ pub(super) enum Step {
     Tags,
     UserData,
     Tunnel,
+    Kvm,
+    Cpu,
     Reboot,
     Stop,
     Start,
@@ -44,6 +46,8 @@ impl Step {
         Step::Tags,
         Step::UserData,
         Step::Tunnel,
+        Step::Kvm,
+        Step::Cpu,
         Step::Reboot,
         Step::Stop,
         Step::Start,
@@ -64,6 +68,8 @@ impl Step {
             Step::Tags => "tags",
             Step::UserData => "user data",
             Step::Tunnel => "tunnel",
+            Step::Kvm => "kvm",
+            Step::Cpu => "cpu",
             Step::Reboot => "reboot",
             Step::Stop => "stop",
             Step::Start => "start",
@@ -75,7 +81,12 @@ impl Step {
 
     /// Whether the step only reads, so that the next one can run after its failure.
     pub(super) const fn only_reads(self) -> bool {
-        matches!(self, Step::Tags | Step::UserData | Step::Tunnel)
+        matches!(self, Step::Tags | Step::UserData | Step::Tunnel | Step::Kvm | Step::Cpu)
+    }
+
+    /// Whether a check has the step, with or without `--host`.
+    pub(super) const fn applies(self, is_for_host: bool) -> bool {
+        is_for_host || !matches!(self, Step::Kvm | Step::Cpu)
     }
 }
 
@@ -200,9 +211,9 @@ fn found_text(row: &Value) -> String {
 }
 
 impl Report {
-    pub(super) fn new(provider: &v1::Provider) -> Report {
+    pub(super) fn new(provider: &v1::Provider, is_for_host: bool) -> Report {
         let steps = [Step::FREE, Step::WITH_VM, Step::CLEANUP].concat();
-        let lines = steps.into_iter().map(|step| Line {
+        let lines = steps.into_iter().filter(|step| step.applies(is_for_host)).map(|step| Line {
             name: step.name(),
             observation: Observation::default(),
             duration_ms: 0,

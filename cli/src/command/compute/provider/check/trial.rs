@@ -8,6 +8,7 @@ use tonic::Code;
 
 use super::{
     LIFETIME, guest,
+    nesting::Answer,
     plan::{Plan, end_of_vm, join_distinct},
     report::{Observation, Report, Step},
     wait::Wait,
@@ -78,7 +79,7 @@ impl<'a> Trial<'a> {
     /// Runs the steps until one leaves the machine in an unknown state.
     pub(super) async fn run_steps(&mut self, report: &mut Report) {
         let deadline = self.started + LIFETIME.saturating_sub(CLEANUP_TIME);
-        for &step in Step::WITH_VM {
+        for &step in Step::WITH_VM.iter().filter(|step| step.applies(self.plan.is_for_host())) {
             let started = self.announce(step);
             let Ok(result) = timeout_at(deadline, self.run_step(step)).await else {
                 let late = Observation::failed("it did not finish before the VM's end");
@@ -119,6 +120,8 @@ impl<'a> Trial<'a> {
             Step::Tags => self.tags().await,
             Step::UserData => self.user_data().await,
             Step::Tunnel => self.tunnel().await,
+            Step::Kvm => Ok(self.nesting().await?.kvm()),
+            Step::Cpu => self.cpu().await,
             Step::Reboot => self.reboot().await,
             Step::Stop => self.stop().await,
             Step::Start => self.start().await,
@@ -209,6 +212,25 @@ impl<'a> Trial<'a> {
                     .with_remedy(vm.message));
             }
         }
+    }
+
+    async fn nesting(&self) -> Result<Answer, Observation> {
+        if self.boot_ids.is_empty() {
+            return Err(Observation::not_checked("it needs an answer of the guest"));
+        }
+
+        let answer = Answer::find(&self.console_log().await?, &self.plan.word);
+        answer.ok_or_else(|| {
+            Observation::failed("the guest has not tried KVM").with_remedy("use an image of Debian")
+        })
+    }
+
+    async fn cpu(&self) -> StepResult {
+        let answer = self.nesting().await?;
+
+        let page = v1::Page { page_size: 1000, ..Default::default() };
+        let request = v1::ListHostsRequest { page: Some(page), freshness: None };
+        Ok(answer.cpu(&call!(self.session, HostsClient, list_hosts, request).await?.hosts))
     }
 
     async fn is_simulated(&self, host: &str) -> bool {

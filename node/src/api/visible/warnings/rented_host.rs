@@ -1,0 +1,51 @@
+//! Warnings about what a rented host costs, and about what goes with its machine.
+
+use domain::{
+    State,
+    provider::Provider,
+    rental::format_per_hour,
+    rented_host::{RentedHost, Step},
+};
+use proto::v1;
+
+use super::about;
+
+pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Option<v1::Warning> {
+    let Some(old) = before.rented_hosts.get(&new.vm) else { return price(after, new) };
+
+    let has_disks = before.host_in(old).is_some() || old.step != Step::Installing;
+    let message = format!(
+        "the machine of host {} is deleted for good, with its orphaned disks, its replicas and the disks of deleted VMs",
+        new.name
+    );
+    (has_disks && old.step < Step::Deleting && new.step == Step::Deleting)
+        .then(|| about(new, "purge", message))
+}
+
+pub(super) fn new_trust(before: &State, new: &Provider) -> Option<v1::Warning> {
+    let is_new =
+        new.trusts_hosts && before.providers.get(&new.id).is_some_and(|old| !old.trusts_hosts);
+    let message = format!(
+        "the disk of a rented host has the CA's key, the whole state and every secret. Whoever can take a snapshot of it \
+         at provider {} owns the cluster, and can read its backups; use an account that nobody else has",
+        new.name
+    );
+    is_new.then(|| about(new, "unprotected", message))
+}
+
+fn price(state: &State, row: &RentedHost) -> Option<v1::Warning> {
+    let vm = state.vms.get(&row.vm)?;
+    let (zone, rental) = state.cheapest_machine(vm).ok()?;
+    let total = state.planned_micros_per_hour(vm, zone)?;
+
+    let message = format!(
+        "host {} costs {} until it is returned, as a {} in {} with its disk and address; traffic is extra. If that is \
+         sold out, another type may cost up to {} without them",
+        row.name,
+        format_per_hour(total),
+        rental.machine_type,
+        zone.zone()?.region,
+        format_per_hour(vm.spec.rent.as_ref()?.price_max_micros_per_hour),
+    );
+    Some(about(row, "price_limit", message))
+}
