@@ -71,7 +71,7 @@ async fn report(store: &Store, found: Vec<AddressReport>) {
 fn has_network(instance: &Instance) -> bool {
     instance.role == Role::Active
         && instance.phase == Phase::Running
-        && !instance.spec.nics.is_empty()
+        && (instance.rental.is_some() || !instance.spec.nics.is_empty())
 }
 
 /// Polls a host's driver, and returns the addresses that have changed.

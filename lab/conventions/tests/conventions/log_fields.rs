@@ -22,7 +22,7 @@ const FIELDS: &[(&str, &str, &str)] = &[
         "node",
         "credential duration_ms ended error file host name node_id orphan phase reason secret_of signal state to vm_id \
          provider vm why address",
-        "",
+        "program",
     ),
     ("raft-store", "address directory error file heard offset voters", ""),
     ("telemetry", "error", ""),

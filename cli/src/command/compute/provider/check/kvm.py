@@ -1,4 +1,5 @@
 """Runs a guest of one instruction in KVM. Prints the result, the CPU's vendor and its level of x86-64."""
+
 import ctypes
 import fcntl
 import mmap
