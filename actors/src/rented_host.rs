@@ -20,9 +20,9 @@ use net_protocol::tunnel::PrivateKey;
 use crate::{backup_program::Secrets, gate::TunnelKeys};
 
 /// The path at which a new machine gets the rest of its setup.
-pub const SETUP_PATH: &str = "/rented-host/setup";
+pub const SETUP_PATH: &str = "/v1/rented-host-setup";
 /// The path at which a rented host gets a program, whose name follows as `?name=`.
-pub const PROGRAMS_PATH: &str = "/rented-host/program";
+pub const PROGRAMS_PATH: &str = "/v1/rented-host-program";
 /// The header with a machine's password for one of those paths.
 pub const PASSWORD_HEADER: &str = "novacron-host-password";
 /// The programs that a rented host gets.

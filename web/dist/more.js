@@ -217,7 +217,10 @@ var adminTexts = {
     message: "Message",
     giveBack: "Return",
     returnTitle: (name2) => `Return ${name2}`,
-    returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then."
+    returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then.",
+    keep: "Keep",
+    keepTitle: (name2) => `Keep ${name2}`,
+    keepEffect: "Its return is cancelled, and it takes VMs again. It is billed until it is returned."
   },
   hostDevices: {
     title: "Devices",
@@ -3817,7 +3820,7 @@ async function reviewAll(requests) {
 // src/act/vm.tsx
 var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
 var t6 = text2.vmActions;
-var isAllowed = (action) => action === "migrate" || action === "delete" ? hasRole("operator") : may("power");
+var isAllowed = (action2) => action2 === "migrate" || action2 === "delete" ? hasRole("operator") : may("power");
 var ALLOWED_PHASES = {
   start: ["stopped", "failed"],
   resume: ["paused"],
@@ -3832,65 +3835,65 @@ function supports(vm, capability) {
   const host = hostNamed(vm.host);
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
 }
-function obstacle(action, vm) {
-  const needed = REQUIRED_CAPABILITY[action];
-  if (!ALLOWED_PHASES[action].includes(vm.phase)) return text2.obstacles.state(vm.phase);
-  if (action === "pause" && vm.membership && !vm.membership.protected) return text2.groups.inGroup;
+function obstacle(action2, vm) {
+  const needed = REQUIRED_CAPABILITY[action2];
+  if (!ALLOWED_PHASES[action2].includes(vm.phase)) return text2.obstacles.state(vm.phase);
+  if (action2 === "pause" && vm.membership && !vm.membership.protected) return text2.groups.inGroup;
   return needed && !supports(vm, needed) ? text2.obstacles.unsupported(Boolean(vm.rental)) : void 0;
 }
-var isAvailable = (action, vm) => !obstacle(action, vm);
+var isAvailable = (action2, vm) => !obstacle(action2, vm);
 var vmPath = (vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.id}`;
 var force = { name: "force", label: t6.force, hint: t6.forceHint, kind: "check" };
 var now2 = { name: "now", label: t6.now, hint: t6.nowHint, kind: "check" };
 var isRetained = (vm) => Boolean(vm.host) && vm.phase !== "unknown" && supports(vm, "undelete");
-function isReplaced(action, { membership }) {
+function isReplaced(action2, { membership }) {
   if (!membership || membership.state === "draining" || membership.state === "kept") return false;
-  return action === "delete" || !membership.protected && action === "stop";
+  return action2 === "delete" || !membership.protected && action2 === "stop";
 }
-var request = (action, vm, body) => action === "delete" ? change("DELETE", `${vmPath(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change("POST", `${vmPath(vm)}:${action}`, body);
-async function send2(action, vm, body = {}) {
+var request = (action2, vm, body) => action2 === "delete" ? change("DELETE", `${vmPath(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change("POST", `${vmPath(vm)}:${action2}`, body);
+async function send2(action2, vm, body = {}) {
   const moved = () => {
     const host = vms2.get(vm.id)?.host;
-    return action === "migrate" && host !== vm.host ? text2.history.arrow(vm.host, host) : void 0;
+    return action2 === "migrate" && host !== vm.host ? text2.history.arrow(vm.host, host) : void 0;
   };
-  follow(`${t6.verbs[action]} ${vm.name}`, await request(action, vm, body), moved);
+  follow(`${t6.verbs[action2]} ${vm.name}`, await request(action2, vm, body), moved);
 }
 var inFlight = /* @__PURE__ */ new Set();
 var DEBOUNCE_MS = 1500;
-function sendOnce(action, vm) {
+function sendOnce(action2, vm) {
   if (inFlight.has(vm.id)) return;
   inFlight.add(vm.id);
-  void send2(action, vm).catch((error) => showNotice(error.message)).then(() => setTimeout(() => inFlight.delete(vm.id), DEBOUNCE_MS));
+  void send2(action2, vm).catch((error) => showNotice(error.message)).then(() => setTimeout(() => inFlight.delete(vm.id), DEBOUNCE_MS));
 }
-function actOn(action, vm) {
-  if (action === "migrate") return openDialog(a(Migrate, { vm }));
-  const interrupts = action !== "start" && action !== "resume";
-  if (!interrupts) return sendOnce(action, vm);
+function actOn(action2, vm) {
+  if (action2 === "migrate") return openDialog(a(Migrate, { vm }));
+  const interrupts = action2 !== "start" && action2 !== "resume";
+  if (!interrupts) return sendOnce(action2, vm);
   const name2 = vm.name ?? "";
-  if (action === "delete" && vm.spec?.deletionProtection)
+  if (action2 === "delete" && vm.spec?.deletionProtection)
     return openDialog(
       a(ActionDialog, { title: t6.title(t6.verbs.delete, name2), verb: t6.verbs.delete, children: a("p", { children: t6.protected }) })
     );
-  const forced = action === "stop" || action === "reboot";
-  const retained = action === "delete" && isRetained(vm);
-  const flags = (values) => forced ? { force: values.force === "true" } : action === "delete" ? { now: values.now === "true" } : {};
+  const forced = action2 === "stop" || action2 === "reboot";
+  const retained = action2 === "delete" && isRetained(vm);
+  const flags = (values) => forced ? { force: values.force === "true" } : action2 === "delete" ? { now: values.now === "true" } : {};
   openDialog(
     a(
       ActionDialog,
       {
-        title: t6.title(t6.verbs[action], name2),
-        verb: t6.verbs[action],
-        danger: action === "delete",
-        confirm: action === "delete" ? name2 : void 0,
+        title: t6.title(t6.verbs[action2], name2),
+        verb: t6.verbs[action2],
+        danger: action2 === "delete",
+        confirm: action2 === "delete" ? name2 : void 0,
         fields: forced ? [force] : retained ? [now2] : [],
-        command: (values) => novacron(`vm ${action}`, [name2], { project: inProject(vm.project), ...flags(values) }),
+        command: (values) => novacron(`vm ${action2}`, [name2], { project: inProject(vm.project), ...flags(values) }),
         run: async (values) => {
-          await send2(action, vm, flags(values));
-          if (action === "delete" && `${route.get().path}/`.startsWith(urlPath`/vms/${vm.project}/${name2}/`)) navigate("/vms");
+          await send2(action2, vm, flags(values));
+          if (action2 === "delete" && `${route.get().path}/`.startsWith(urlPath`/vms/${vm.project}/${name2}/`)) navigate("/vms");
         },
         children: [
-          a("p", { children: retained ? t6.retained : t6.effects[action] }),
-          isReplaced(action, vm) && a("p", { children: text2.groups.willReplace(vm.group ?? "") })
+          a("p", { children: retained ? t6.retained : t6.effects[action2] }),
+          isReplaced(action2, vm) && a("p", { children: text2.groups.willReplace(vm.group ?? "") })
         ]
       }
     )
@@ -3934,56 +3937,56 @@ var BATCH_MAX = 1024;
 var confirmationFor = (rows) => rows.length > TYPED_CONFIRM_ABOVE ? String(rows.length) : void 0;
 var Names = ({ rows }) => a("p", { class: "names", children: t6.names(rows.slice(0, NAMES_SHOWN).map(({ name: name2 }) => name2), rows.length - NAMES_SHOWN) });
 var FORCED = { stop: "kill", reboot: "reset" };
-function commands(action, vms3, selector2) {
+function commands(action2, vms3, selector2) {
   const byName2 = vms3.length <= TYPED_CONFIRM_ABOVE;
   const projects2 = [...groupBy(vms3, ({ project: project2 }) => project2)];
   if (!byName2 && (!selector2 || projects2.length > COMMANDS_MAX)) return void 0;
   const options = (project2, { force: force2, now: now3 }) => ({ project: inProject(project2), selector: byName2 ? void 0 : selector2, force: force2 === "true", now: now3 === "true" });
-  return (values) => projects2.map(([project2, own2]) => novacron(`vm ${action}`, byName2 ? own2.map(({ name: name2 }) => name2) : [], options(project2, values))).join("\n");
+  return (values) => projects2.map(([project2, own2]) => novacron(`vm ${action2}`, byName2 ? own2.map(({ name: name2 }) => name2) : [], options(project2, values))).join("\n");
 }
-async function sendBatches(action, vms3, { force: force2, now: now3 }) {
+async function sendBatches(action2, vms3, { force: force2, now: now3 }) {
   const outcomes = [];
   let sent = 0;
   try {
     while (sent < vms3.length) {
       const part = vms3.slice(sent, sent + BATCH_MAX).map(({ id: id2 }) => id2);
-      outcomes.push(await change("POST", "/v1/projects/-/vms:act", { action: force2 === "true" ? FORCED[action] : action, vms: part, now: now3 === "true" || void 0 }));
+      outcomes.push(await change("POST", "/v1/projects/-/vms:act", { action: force2 === "true" ? FORCED[action2] : action2, vms: part, now: now3 === "true" || void 0 }));
       sent += part.length;
     }
   } catch (error) {
     if (!sent) throw error;
-    new Task(`${t6.verbs[action]} ${text2.verbs.vms(vms3.slice(sent))}`).fail(errorMessage(error));
+    new Task(`${t6.verbs[action2]} ${text2.verbs.vms(vms3.slice(sent))}`).fail(errorMessage(error));
   }
   const options = { force: force2 === "true" || void 0, now: now3 === "true" || void 0 };
-  followBatches(`${t6.verbs[action]} ${text2.verbs.vms(vms3.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action, vms3, options, parts, task));
+  followBatches(`${t6.verbs[action2]} ${text2.verbs.vms(vms3.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action2, vms3, options, parts, task));
 }
-function repeat(action, vms3, options, parts, task) {
+function repeat(action2, vms3, options, parts, task) {
   const byName2 = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
   const partOf2 = ({ project: project2, name: name2 }) => byName2.get(`${project2}/${name2}`);
   const act = async (vm) => {
     const part = partOf2(vm);
-    await completion(await (part?.status === "stuck" && !hasGrant() ? retried(part) : request(action, vms2.get(vm.id) ?? vm, options)));
+    await completion(await (part?.status === "stuck" && !hasGrant() ? retried(part) : request(action2, vms2.get(vm.id) ?? vm, options)));
   };
   forEach(task.label, vms3.filter(partOf2), act, task);
 }
-function actOnMany(action, chosen, selector2) {
-  const vms3 = chosen.filter((vm) => isAvailable(action, vm));
-  const replaced = vms3.filter((vm) => isReplaced(action, vm)).length;
+function actOnMany(action2, chosen, selector2) {
+  const vms3 = chosen.filter((vm) => isAvailable(action2, vm));
+  const replaced = vms3.filter((vm) => isReplaced(action2, vm)).length;
   const skipped = chosen.length - vms3.length;
-  const retained = action === "delete" ? vms3.filter(isRetained).length : 0;
+  const retained = action2 === "delete" ? vms3.filter(isRetained).length : 0;
   openDialog(
     a(
       ActionDialog,
       {
-        title: t6.title(t6.verbs[action], text2.verbs.vms(vms3)),
-        verb: t6.verbs[action],
-        danger: action === "delete",
-        confirm: action === "delete" ? t6.many(vms3.length) : confirmationFor(vms3),
-        fields: FORCED[action] ? [force] : retained ? [now2] : [],
-        command: commands(action, vms3, skipped ? void 0 : selector2),
-        run: (values) => sendBatches(action, vms3, values),
+        title: t6.title(t6.verbs[action2], text2.verbs.vms(vms3)),
+        verb: t6.verbs[action2],
+        danger: action2 === "delete",
+        confirm: action2 === "delete" ? t6.many(vms3.length) : confirmationFor(vms3),
+        fields: FORCED[action2] ? [force] : retained ? [now2] : [],
+        command: commands(action2, vms3, skipped ? void 0 : selector2),
+        run: (values) => sendBatches(action2, vms3, values),
         children: [
-          a("p", { children: retained ? t6.retained : t6.effects[action] }),
+          a("p", { children: retained ? t6.retained : t6.effects[action2] }),
           retained > 0 && retained < vms3.length && a("p", { children: t6.notRetained(vms3.length - retained) }),
           replaced > 0 && a("p", { children: text2.groups.willReplaceSome(replaced) }),
           a(Names, { rows: vms3 }),
@@ -3997,13 +4000,13 @@ function actOnMany(action, chosen, selector2) {
 // src/act/host.tsx
 var t7 = text2.hosts;
 var path = (host) => urlPath`/v1/hosts/${host.name}`;
-async function send3(action, hosts3) {
-  const label3 = `${text2.hostVerbs[action] ?? action} ${text2.verbs.hosts(hosts3)}`;
-  const request2 = (host) => change("POST", `${path(host)}:${action}`);
+async function send3(action2, hosts3) {
+  const label3 = `${text2.hostVerbs[action2] ?? action2} ${text2.verbs.hosts(hosts3)}`;
+  const request2 = (host) => change("POST", `${path(host)}:${action2}`);
   if (hosts3.length === 1 && hosts3[0]) follow(label3, await request2(hosts3[0]));
   else forEach(label3, hosts3, async (host) => completion(await request2(host)));
 }
-var reopen = (action, hosts3) => void send3(action, hosts3).catch((error) => showNotice(error.message));
+var reopen = (action2, hosts3) => void send3(action2, hosts3).catch((error) => showNotice(error.message));
 var probe = (hosts3) => void change("POST", "/v1/operations:probe", { hosts: hosts3.map(({ name: name2 }) => name2) }).then(
   ({ operation }) => navigate(urlPath`/operations/${operation}`),
   (error) => showNotice(error.message)
@@ -4683,7 +4686,7 @@ var backupPath = ({ project: project2, id: id2 }) => urlPath`/v1/projects/${proj
 async function begin(verb2, name2, path15, body) {
   follow(`${verb2} ${name2}`, await change("POST", path15, body));
 }
-var reportFailure = (action) => void action.catch((error) => showNotice(errorMessage(error)));
+var reportFailure = (action2) => void action2.catch((error) => showNotice(errorMessage(error)));
 function backUp({ project: project2, vm = "", policy }, stores3 = []) {
   const options = [...policy ? [["", t16.policyStore]] : [], ...stores3.map(({ name: name2 }) => [name2, name2])];
   const choice = stores3.length > 1 ? [{ name: "store", label: t16.store, kind: "select", options, value: options[0]?.[0] }] : [];
@@ -5363,19 +5366,19 @@ var TITLE = text2.pages.audit ?? "";
 var LIMIT = 1e3;
 var whole = (value) => a("span", { class: "wraps", title: value, children: value });
 var isAccepted = ({ result }) => result === "OK" || result === "REPEATED";
-function describe(field, action) {
-  const values = field.old && action === "updated" ? `${field.old} → ${field.new || t21.unset}` : field.old || field.new;
+function describe(field, action2) {
+  const values = field.old && action2 === "updated" ? `${field.old} → ${field.new || t21.unset}` : field.old || field.new;
   return values ? `${field.name}: ${values}` : field.name;
 }
 var Changes = ({ record }) => a(Dialog, { title: record.call || t21.changes, onClose: closeDialog, children: [
   record.detail && a("p", { children: record.detail }),
-  a("ul", { children: record.changes?.map(({ action, kind, name: name2, fields: fields2 }) => a("li", { children: [
-    action,
+  a("ul", { children: record.changes?.map(({ action: action2, kind, name: name2, fields: fields2 }) => a("li", { children: [
+    action2,
     " ",
     kind,
     " ",
     name2,
-    fields2?.length ? a("ul", { children: fields2.map((field) => a("li", { children: describe(field, action) })) }) : null
+    fields2?.length ? a("ul", { children: fields2.map((field) => a("li", { children: describe(field, action2) })) }) : null
   ] })) }),
   a("div", { class: "buttons", children: a("button", { type: "button", class: "main", onClick: closeDialog, children: text2.form.close }) })
 ] });
@@ -6686,7 +6689,7 @@ var columns2 = (setup) => [
   { id: "vms", name: text2.backups.parts.vms, number: true, share: 0.5, wide: true, sortKey: ({ vms: vms3 = 0 }) => Number(vms3), cell: ({ vms: vms3 }) => count(vms3) },
   { id: "target", name: t41.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
   { id: "schedule", name: t41.schedule, share: 1.6, wide: true, cell: ({ paused, everySeconds, hours }) => titled2([paused && t41.paused, t41.everyShort(interval(everySeconds)), hours]) },
-  { id: "keep", name: t41.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep[period] && `${keep[period]} ${t41.keep[period].toLowerCase()}`)) },
+  { id: "keep", name: t41.keeps, share: 2, wide: true, cell: ({ keep: keep2 = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep2[period] && `${keep2[period]} ${t41.keep[period].toLowerCase()}`)) },
   { id: "tested", name: t41.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t41.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
   {
     id: "actions",
@@ -6799,7 +6802,7 @@ function Replicas() {
 
 // src/act/operation.tsx
 var t43 = text2.operations;
-var send5 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
+var send5 = (action2, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action2}`);
 async function retry(...operations2) {
   try {
     for (const operation of operations2) await send5("retry", operation);
@@ -8819,8 +8822,17 @@ function giveBack({ id: id2, name: name2 }) {
     a(ActionDialog, { title: t74.returnTitle(name2), verb: t74.giveBack, command: () => novacron("host return", [name2]), run, children: a("p", { children: t74.returnEffect }) })
   );
 }
+function keep({ id: id2, name: name2 }) {
+  const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:keep`);
+  openDialog(
+    a(ActionDialog, { title: t74.keepTitle(name2), verb: t74.keep, command: () => novacron("host keep", [name2]), run, children: a("p", { children: t74.keepEffect }) })
+  );
+}
 var endOf = ({ endedAt, until: until2, idleUntil }) => endedAt || [until2, idleUntil].filter(Boolean).sort()[0];
-var isKept = ({ status: status2 }) => status2 === "installing" || status2 === "ready";
+function action(row) {
+  if (row.status === "returning") return a(AdminButton, { label: t74.keep, act: () => keep(row) });
+  return (row.status === "installing" || row.status === "ready") && a(AdminButton, { label: t74.giveBack, act: () => giveBack(row) });
+}
 var COLUMNS14 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
@@ -8828,7 +8840,7 @@ var COLUMNS14 = [
   { id: "cost", name: t74.cost, number: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour && perHour(priceMicrosPerHour) },
   { id: "end", name: t74.end, cell: (row) => a(Time, { at: endOf(row) }) },
   { id: "message", name: t74.message, share: 3, wide: true, cell: ({ message }) => a("span", { title: message, children: formatMessage(message) }) },
-  { id: "actions", name: text2.operations.actions, cell: (row) => isKept(row) && a(AdminButton, { label: t74.giveBack, act: () => giveBack(row) }) }
+  { id: "actions", name: text2.operations.actions, cell: action }
 ];
 function RentedHosts() {
   const { value } = useFetch("/v1/rented-hosts", { kinds: ["rented host", "vm"], minIntervalMs: 3e3, showsError: true });
@@ -12069,7 +12081,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
 }
 function Actions7({ vm }) {
   return a($, { children: [
-    VM_ACTIONS.filter((action) => action !== "delete" && isAllowed(action) && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
+    VM_ACTIONS.filter((action2) => action2 !== "delete" && isAllowed(action2) && isAvailable(action2, vm)).map((action2) => a("button", { type: "button", onClick: () => actOn(action2, vm), children: text2.vmActions.verbs[action2] }, action2)),
     hasRole("operator") && a($, { children: [
       vm.phase === "passive" && a("button", { type: "button", onClick: () => activate(vm), children: text2.activation.verb }),
       a("button", { type: "button", onClick: () => changeVm(vm), children: t127.change }),
@@ -12264,7 +12276,7 @@ function States({ vms: vms3, filter, extras }) {
 function Selected4({ vms: vms3, selector: selector2, clear }) {
   return a(ActionGroup, { class: "selected", label: t129.selected(vms3.length), children: [
     a("b", { children: t129.selected(vms3.length) }),
-    VM_ACTIONS.filter((action) => isAllowed(action) && vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
+    VM_ACTIONS.filter((action2) => isAllowed(action2) && vms3.some((vm) => isAvailable(action2, vm))).map((action2) => a("button", { type: "button", class: action2 === "delete" ? "danger-text" : "", onClick: () => actOnMany(action2, vms3, selector2), children: text2.vmActions.verbs[action2] }, action2)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
     a("button", { type: "button", class: "quiet", onClick: clear, children: t129.clear })
   ] });

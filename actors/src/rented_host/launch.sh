@@ -10,10 +10,12 @@ say() { echo "@mark@ $*" | tee /dev/console >&2 || true; }
 
 # The cluster sees that the machine is off, and reads the reason from the console.
 fail() {
+    trap - EXIT
     say "$*"
     systemctl poweroff
     exit 1
 }
+trap '[ $? = 0 ] || fail "a command has failed after ${text:-the boot}"' EXIT
 
 # step TEXT COMMAND…
 step() {
@@ -63,14 +65,16 @@ LINE
 
 install -D -m 755 /dev/stdin /usr/local/sbin/novacron-firewall <<'END'
 #!/bin/sh
-# Only the line, DHCP and ICMP come in through the cloud's NIC.
+# Only the line, DHCP and ICMP come in through the cloud's NICs. The devices that are named here are NovaCron's.
 nft -f - <<RULES
 table inet novacron_rented
 flush table inet novacron_rented
 table inet novacron_rented {
     chain input {
         type filter hook input priority filter
-        iifname != "$(ip -4 route show default | sed -n '1s/.* dev \([^ ]*\).*/\1/p')" accept
+        iifname lo accept
+        iifname "nv*" accept
+        iifname "novacron-*" accept
         ct state established,related accept
         udp dport { @port@, 68, 546 } accept
         meta l4proto { icmp, ipv6-icmp } accept
@@ -90,6 +94,8 @@ Before=novacron.service libvirtd.service
 Type=oneshot
 RemainAfterExit=yes
 KillMode=process
+Restart=on-failure
+RestartSec=5
 ExecStart=/usr/local/sbin/novacron-firewall
 ExecStart=$line up
 [Install]

@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Fence, Revision, State,
-    host::Host,
+    host::{Evidence, Host},
     id::{NodeId, TokenId, VmId},
     name::Name,
     node::Far,
@@ -171,6 +171,21 @@ pub(crate) fn ensure_not_machine(state: &State, vm: &Vm) -> Result<(), Rejected>
     let message =
         format!("VM {name} is the machine of a rented host; use `novacron host return {name}`");
     Err(Rejected::new(Reason::VmState, message))
+}
+
+/// Refuses to remove the node of a rented host, which could never join again. A thief's node must go all the same.
+pub(crate) fn ensure_removable(state: &State, node: NodeId) -> Result<(), Rejected> {
+    let Some(row) = state.rented_host_of(node) else { return Ok(()) };
+    if state.host_in(row).is_none_or(|host| host.fencing_evidence() == Some(Evidence::Person)) {
+        return Ok(());
+    }
+
+    let message = format!(
+        "node {0} runs in a rented machine, which would stay billed, with disks that nobody can reach; run `novacron host \
+         return {0}`. If it is stolen, run `novacron host confirm-dead {0}` first",
+        row.name
+    );
+    Err(Rejected::new(Reason::HostInUse, message))
 }
 
 /// Refuses a user's change to the schedule of a host that is being returned.

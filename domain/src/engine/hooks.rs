@@ -162,6 +162,11 @@ pub(crate) fn work_of_joiner(state: &State, token: TokenId) -> Option<Far> {
     rented_host::work_of_joiner(state, token)
 }
 
+/// Refuses the removal of a node that a feature must remove itself.
+pub(crate) fn ensure_removable(state: &State, node: NodeId) -> Result<(), Rejected> {
+    rented_host::ensure_removable(state, node)
+}
+
 /// Whether a node runs in a rented machine.
 pub(crate) fn is_rented(state: &State, node: NodeId) -> bool {
     state.rented_host_of(node).is_some()

@@ -74,7 +74,9 @@ impl PowerSwitches {
             (false, true) => {
                 bail!("host {host} is dead already; `novacron dev revive {host}` starts it")
             }
-            (false, false) => bail!("there is no simulated host {host}; see `novacron host list`"),
+            (false, false) => {
+                bail!("there is no simulated host {host} at the site; see `novacron host list`")
+            }
         }
     }
 

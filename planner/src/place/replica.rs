@@ -2,7 +2,7 @@
 
 use domain::{
     State,
-    host::{Capacity, Host},
+    host::{Capacity, Host, Schedule},
     id::{Digest, HostId},
     label::LabelKey,
     vm::Vm,
@@ -51,8 +51,18 @@ pub fn replica_host(state: &State, vm: &Vm) -> Option<HostId> {
         (flaws(state, vm, host), is_full, is_new, state.replica_count_on(host.id), hash)
     });
     let best = best.map(|host| (flaws(state, vm, host), host.id));
-    let chosen = kept.into_iter().chain(best).min_by_key(|(flaws, _)| *flaws).map(|(_, host)| host);
-    chosen.or_else(|| Some(present.clone().find(can_receive)?.id))
+    let chosen = kept.into_iter().chain(best).min_by_key(|(flaws, _)| *flaws);
+
+    // A replica that can start once its host is opened again beats one that cannot start.
+    let is_cordoned =
+        |host: &&Host| host.schedule == Schedule::Cordoned && row.full_host != Some(host.id);
+    let mut cordoned = present.clone().filter(can_receive).filter(is_cordoned);
+    if chosen.is_some_and(|((is_blocked, _), _)| is_blocked)
+        && let Some(host) = cordoned.find(|host| state.replica_blockage(vm, host).is_none())
+    {
+        return Some(host.id);
+    }
+    chosen.map(|(_, host)| host).or_else(|| Some(present.clone().find(can_receive)?.id))
 }
 
 /// Whether the VM could not start on the host, and whether the host is in the VM's own failure domain.

@@ -102,6 +102,7 @@ fn replica_goes_where_the_vm_can_run_and_stays_there() {
     check_host(&three, "begun", Some(3));
     check_host(&["4/1024"; 3], "begun", Some(2));
     check_host(&three, "begun cordoned", Some(3));
+    check_host(&["4/1024", "4/1024", "4/256"], "begun cordoned", Some(2));
     check_host(&three, "begun full", Some(3));
 }
 

@@ -81,6 +81,9 @@ export const adminTexts = {
     giveBack: "Return",
     returnTitle: (name: string) => `Return ${name}`,
     returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then.",
+    keep: "Keep",
+    keepTitle: (name: string) => `Keep ${name}`,
+    keepEffect: "Its return is cancelled, and it takes VMs again. It is billed until it is returned.",
   },
   hostDevices: {
     title: "Devices",

@@ -4,11 +4,12 @@ use std::{collections::BTreeMap, net::SocketAddrV4, sync::Arc};
 
 use super::{NewRentedHost, RentedHost, Step, project_name};
 use crate::{
-    Draft, Revision, State,
+    Draft, Revision, State, backup,
     disk::DiskPlace,
     hooks,
     host::Host,
     id::{NodeId, VmId},
+    label::LabelKey,
     limit,
     project::{self, Project},
     provider::Provider,
@@ -103,6 +104,10 @@ fn check_request(draft: &Draft, new: &NewRentedHost) -> Result<(), Rejected> {
     let state = draft.state();
     if state.is_rented_host_name_taken(&new.name) {
         let message = format!("a node or a host is named {}; choose another name", new.name);
+        return Err(Rejected::new(Reason::NameTaken, message));
+    }
+    if state.provider_named(&new.name).is_some() {
+        let message = format!("a provider is named {}; choose another name", new.name);
         return Err(Rejected::new(Reason::NameTaken, message));
     }
     new.far.check(state)?;
@@ -251,7 +256,9 @@ fn create_machine(
         nested: true,
         ..RentalPolicy::default()
     };
+    let exempt = LabelKey::new(backup::EXEMPT_LABEL).expect("the constant is a label");
     let spec = VmSpec {
+        labels: [(exempt, "rented-host".to_owned())].into(),
         root_disk_mib: new.disk_mib,
         rent: Some(policy),
         description: format!("The machine of the rented host {}.", new.name),

@@ -129,8 +129,9 @@ impl State {
         if row.node.is_some() {
             return "its node starts".to_owned();
         }
-        if instance.is_some_and(|it| it.phase == Phase::Running) {
-            return "its machine installs NovaCron".to_owned();
+        if let Some(running) = instance.filter(|it| it.phase == Phase::Running) {
+            let obstacle = self.tunnel_endpoint(running).err().map(|why| format!(", and {why}"));
+            return format!("its machine installs NovaCron{}", obstacle.unwrap_or_default());
         }
 
         let unplaced = || self.vms.get(&row.vm)?.placement_failure.as_ref();
@@ -183,9 +184,9 @@ impl State {
             return Some(Next::Return("its end has come"));
         }
 
-        // Canaries come and go.
+        // Canaries come and go. Other data hold up the return, so that somebody learns of the bill.
         let mut vms = self.instances_on(host.id).filter_map(|it| self.vms.get(&it.vm));
-        let is_empty = vms.all(|vm| self.is_temporary(vm)) && self.lasting_data_on(host).is_none();
+        let is_empty = vms.all(|vm| self.is_temporary(vm)) && !self.holds_replica(host.id);
         if is_empty != row.empty_since_ms.is_some() {
             return Some(Next::NoteEmpty(is_empty.then_some(self.now_ms)));
         }
@@ -225,7 +226,7 @@ impl State {
         let place = Some(DiskPlace::Host(host.id));
         let volume = self.volumes.values().find(|it| it.place == place && !it.deleting)?;
         Some(format!(
-            "it has volume {}/{}; attach it to a VM there and migrate that, or delete it",
+            "it has volume {}/{}; delete it, or run `novacron host keep {name}`, attach it to a VM there and migrate that",
             volume.project, volume.name
         ))
     }
@@ -235,7 +236,18 @@ impl State {
         let replica =
             || self.holds_replica(host.id).then(|| "it has the only replica of a VM".to_owned());
         let image = || Some(format!("it has the only copy of image {}", self.only_image_on(host)?));
-        self.only_copy_on(host).or_else(replica).or_else(image)
+        let deleted = || self.deleted_volume_on(host);
+        self.only_copy_on(host).or_else(deleted).or_else(replica).or_else(image)
+    }
+
+    fn deleted_volume_on(&self, host: &Host) -> Option<String> {
+        let mut kept = self.volumes.values().filter(|it| it.can_be_undeleted());
+        let volume =
+            kept.find(|it| it.retention.map(|it| it.place) == Some(DiskPlace::Host(host.id)))?;
+        Some(format!(
+            "it keeps the deleted volume {}/{}; purge it, or wait until it expires",
+            volume.project, volume.name
+        ))
     }
 
     /// Returns why a host cannot be returned, as far as the state knows.
@@ -498,6 +510,9 @@ pub(super) fn record_inspection(
 fn release(draft: &mut Draft, row: RentedHost) -> Result<(), Rejected> {
     let host = draft.state().host_in(&row).map(|host| host.id);
 
+    // The step changes first, since the node of a rented host refuses its removal.
+    enter(draft, row.clone(), Step::Deleting);
+
     // The node's removal ends the lease, without which the host can be removed.
     if let Some(node) = row.node.filter(|node| draft.state().nodes.contains_key(node)) {
         NodeCommand::Remove { node }.decide(draft)?;
@@ -513,6 +528,5 @@ fn release(draft: &mut Draft, row: RentedHost) -> Result<(), Rejected> {
     if let Some(machine) = draft.state().spare(row.vm) {
         draft.add_effect(Effect::DiscardVm(machine));
     }
-    enter(draft, row, Step::Deleting);
     Ok(())
 }

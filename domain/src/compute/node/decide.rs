@@ -157,6 +157,7 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
         return Err(Rejected::new(Reason::LastVoter, "the last node cannot be removed"));
     }
     far::ensure_other_near_node(state, node)?;
+    crate::hooks::ensure_removable(state, id)?;
     // Providers' zones, which are stored as hosts, do not block the removal: another node takes them over.
     let hosts = state.hosts.values().filter(|host| host.node == id && host.zone().is_none());
     // Nor do hosts that are confirmed dead: a thief must not stay a member until their VMs are dealt with.

@@ -141,7 +141,11 @@ impl State {
     /// Whether `host` can receive the VM's replica now, and its kind and place allow it to run the VM.
     #[must_use]
     pub fn can_receive_replica(&self, vm: &Vm, host: &Host) -> bool {
-        self.host_of(vm).is_some_and(|own| own.id != host.id && own.driver == host.driver)
+        // One cut line or lost account must not take both copies.
+        let is_apart = |own: &Host| self.far_of(own).and(self.far_of(host)).is_none();
+
+        self.host_of(vm)
+            .is_some_and(|own| own.id != host.id && own.driver == host.driver && is_apart(own))
             && host.is_reachable()
             && host.supports(Capability::Replicas)
             && self.volume_capability(vm).is_none_or(|it| host.supports(it))

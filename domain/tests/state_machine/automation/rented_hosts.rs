@@ -188,6 +188,7 @@ fn bad_requests_are_refused() {
     let cases = [
         (with_provider(), new(), "--trust-hosts"),
         (trusted(), NewRentedHost { name: name("h1"), ..new() }, "a node or a host is named h1"),
+        (trusted(), NewRentedHost { name: name("cloud"), ..new() }, "a provider is named cloud"),
         (trusted(), NewRentedHost { memory_mib: 512, ..new() }, "at least 2 GiB"),
         (
             trusted(),
@@ -243,6 +244,8 @@ fn only_its_return_changes_the_machine() {
         let refusal = world.apply_as_admin(Command::Vm(command)).unwrap_err();
         assert!(refusal.message.contains("host return cloud-1"), "{refusal}");
     }
+    let remove = Command::Node(NodeCommand::Remove { node: node(&world) });
+    assert!(world.apply_as_admin(remove).unwrap_err().message.contains("host return cloud-1"));
     let near = NodeCommand::SetFar { node: node(&world), far: None };
     assert!(world.apply_as_admin(Command::Node(near)).unwrap_err().message.contains("stays far"));
 }

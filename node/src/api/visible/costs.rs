@@ -30,6 +30,7 @@ impl CallerView {
         }
         if self.caller_project().is_none() {
             let own = state.hosts.values().filter(|host| host.zone().is_none());
+            let own = own.filter(|host| state.rented_host_of(host.node).is_none());
             let unpriced = own.filter(|host| !state.host_prices.contains_key(&host.id));
             response.unpriced_hosts = u32::try_from(unpriced.count()).unwrap_or(u32::MAX);
         }

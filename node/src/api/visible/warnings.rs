@@ -57,7 +57,8 @@ impl CallerView {
         let warning = if let Change::VmGroup(Row::Put(new)) = change {
             self.rollout(before, new)
         } else if let Change::Operation(Row::Put(new)) = change {
-            self.lost_writes(before, new)
+            let reset = || rented_host::reset(before, new).filter(|_| self.sees_cluster());
+            self.lost_writes(before, new).or_else(reset)
         } else if let Change::RentedHost(Row::Put(new)) = change {
             rented_host::of_change(before, self.state(), new).filter(|_| self.sees_row(&**new))
         } else if let Change::Provider(Row::Put(new)) = change {

@@ -1,11 +1,13 @@
 //! Rented hosts at a simulated cloud. Each row is a command, its exit code and a part of its output.
 
+use actors::rented_host::{PROGRAMS_PATH, SETUP_PATH};
 use cloud::{Fault, Simulated};
 use eventually::{blocking, until};
+use http::{Method, StatusCode};
 use novacron::dev::RentedNodes;
 use serde_json::Value;
 
-use crate::{harness::Lab, money::cost_cli::add_provider, shell::Shell};
+use crate::{harness::Lab, money::cost_cli::add_provider, shell::Shell, transports::rest_at};
 
 const RENT: &str = "host rent cloud --vcpus 2 --memory 4G --disk 20G --image tiny --for default";
 
@@ -60,6 +62,8 @@ async fn vm_goes_to_a_rented_host_and_comes_home_with_its_return() {
         ("vm create erp --image tiny --memory 64 --nic shop", 0, ""),
         ("vm migrate erp --to cloud-1", 0, ""),
         ("vm delete cloud-1 -p rented-hosts", 1, "host return cloud-1"),
+        (&format!("{RENT} --name other --until 1h --dry-run"), 0, "host other costs"),
+        ("host rentals --columns name,for -o csv", 0, "cloud-1,default"),
         ("host return host-0001", 4, "there is no rented host host-0001"),
         ("host cordon host-0001", 0, ""),
         ("host return cloud-1 --timeout 3s", 7, "it has VM default/erp"),
@@ -79,6 +83,46 @@ async fn vm_goes_to_a_rented_host_and_comes_home_with_its_return() {
         shell.run("doctor").out.contains("returned host cloud-1 had the key of the present CA")
     );
     nodes.stop().await;
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn volume_holds_up_the_idle_return_until_it_is_purged() {
+    let (lab, shell, nodes) = start("cloud-of-a-volume").await;
+    shell.check(&[
+        (&format!("{RENT} --dry-run"), 0, "Host cloud-1 is rented already"),
+        ("vm create erp --image tiny --memory 64", 0, ""),
+        ("vm migrate erp --to cloud-1", 0, ""),
+        ("volume create data --size 16M", 0, ""),
+        ("vm attach erp data", 0, ""),
+        ("vm detach erp data", 0, ""),
+        ("vm reboot cloud-1 -p rented-hosts --force", 0, "lose their power with it: 1"),
+        ("vm migrate erp --to host-0001", 0, ""),
+        ("setting set rented-host-idle-ms 1", 0, ""),
+    ]);
+
+    for (expected, remedy) in [
+        ("but it has volume default/data", "volume delete data"),
+        ("but it keeps the deleted volume default/data", "volume purge data"),
+    ] {
+        blocking::until(expected, || status(&shell).contains(expected));
+        shell.ok(remedy);
+    }
+    blocking::until("the host is not returned", || status(&shell).starts_with("ended"));
+    nodes.stop().await;
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn setup_and_programs_need_the_password_of_a_machine() {
+    let lab = Lab::start(1, 0, 0).await;
+    for path in [SETUP_PATH, PROGRAMS_PATH] {
+        assert_eq!(
+            rest_at(&lab, 0, Method::GET, path, None).await.0,
+            StatusCode::UNAUTHORIZED,
+            "{path}"
+        );
+    }
     lab.cluster.stop().await;
 }
 

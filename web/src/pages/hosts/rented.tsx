@@ -25,10 +25,22 @@ function giveBack({ id, name }: RentedHost): void {
   );
 }
 
+function keep({ id, name }: RentedHost): void {
+  const run = async () => void (await change("POST", `${urlPath`/v1/rented-hosts/${id}`}:keep`));
+  openDialog(
+    <ActionDialog title={t.keepTitle(name)} verb={t.keep} command={() => novacron("host keep", [name])} run={run}>
+      <p>{t.keepEffect}</p>
+    </ActionDialog>,
+  );
+}
+
 /** When it has ended, or when its return begins. */
 const endOf = ({ endedAt, until, idleUntil }: RentedHost) => endedAt || [until, idleUntil].filter(Boolean).sort()[0];
 
-const isKept = ({ status }: RentedHost) => status === "installing" || status === "ready";
+function action(row: RentedHost) {
+  if (row.status === "returning") return <AdminButton label={t.keep} act={() => keep(row)} />;
+  return (row.status === "installing" || row.status === "ready") && <AdminButton label={t.giveBack} act={() => giveBack(row)} />;
+}
 
 const COLUMNS: Column<RentedHost>[] = [
   { id: "name", name: text.columns.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
@@ -37,7 +49,7 @@ const COLUMNS: Column<RentedHost>[] = [
   { id: "cost", name: t.cost, number: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour && perHour(priceMicrosPerHour) },
   { id: "end", name: t.end, cell: (row) => <Time at={endOf(row)} /> },
   { id: "message", name: t.message, share: 3, wide: true, cell: ({ message }) => <span title={message}>{formatMessage(message)}</span> },
-  { id: "actions", name: text.operations.actions, cell: (row) => isKept(row) && <AdminButton label={t.giveBack} act={() => giveBack(row)} /> },
+  { id: "actions", name: text.operations.actions, cell: action },
 ];
 
 export function RentedHosts() {

@@ -39,7 +39,7 @@ pub struct RentFlags {
     disk: u32,
     #[command(flatten)]
     work: FarOptions,
-    /// When its return begins: a time from now such as 14d, or a date. Default: when it has been empty for 30 minutes.
+    /// When its return begins: a time from now such as 14d, or a date. After 30 minutes without VMs it begins anyway.
     #[arg(long, value_name = "TIME", value_parser = when::until)]
     until: Option<String>,
     /// The name of the host and of its node. Default: the provider's name and a number.
@@ -75,15 +75,22 @@ const COLUMNS: &[Column] = &[
     column("MACHINE", |row| at(row, "machine")),
     column("COST", |row| price::format_at(row, "priceMicrosPerHour")),
     column("VMS", |row| number(row, "vms")),
-    column("FOR", |row| list(row, "far.projects")),
-    column("UNTIL", |row| at(row, "until")),
+    column("FOR", |row| list(&row["far"], "projects")),
+    column("RETURN", next_return),
     column("MESSAGE", |row| at(row, "message")),
+    wide("UNTIL", |row| at(row, "until")),
     wide("IDLE UNTIL", |row| at(row, "idleUntil")),
     wide("PROVIDER", |row| at(row, "provider")),
     wide("RENTED", |row| at(row, "rentedAt")),
     wide("ENDED", |row| at(row, "endedAt")),
     wide("ID", |row| at(row, "id")),
 ];
+
+/// When its return begins, unless an empty host gets a VM.
+fn next_return(row: &serde_json::Value) -> String {
+    let ends = ["until", "idleUntil"].into_iter().filter_map(|field| row[field].as_str());
+    ends.filter(|end| !end.is_empty()).min().unwrap_or("-").to_owned()
+}
 
 async fn ensure_supported(session: &Session) -> Result<()> {
     session.ensure_protocol("a rented host", Feature::RentedHosts.protocol()).await

@@ -2,6 +2,7 @@
 
 use domain::{
     State,
+    operation::{Kind, Operation},
     provider::Provider,
     rental::format_per_hour,
     rented_host::{RentedHost, Step},
@@ -15,11 +16,20 @@ pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Opti
 
     let has_disks = before.host_in(old).is_some() || old.step != Step::Installing;
     let message = format!(
-        "the machine of host {} is deleted for good, with its orphaned disks, its replicas and the disks of deleted VMs",
+        "the machine of host {} is deleted for good, with its orphaned disks, its replicas, and its deleted VMs and volumes",
         new.name
     );
     (has_disks && old.step < Step::Deleting && new.step == Step::Deleting)
         .then(|| about(new, "purge", message))
+}
+
+pub(super) fn reset(before: &State, new: &Operation) -> Option<v1::Warning> {
+    let is_reset = new.kind == Kind::Reboot && !before.operations.contains_key(&new.id);
+    let row = before.rented_hosts.get(&new.vm()?).filter(|_| is_reset)?;
+    let count = before.instances_on(before.host_in(row)?.id).count();
+
+    let message = format!("the VMs of host {} lose their power with it: {count}", row.name);
+    (count > 0).then(|| about(&**row, "vms", message))
 }
 
 pub(super) fn new_trust(before: &State, new: &Provider) -> Option<v1::Warning> {
@@ -38,7 +48,7 @@ fn price(state: &State, row: &RentedHost) -> Option<v1::Warning> {
     let (zone, rental) = state.cheapest_machine(vm).ok()?;
     let total = state.planned_micros_per_hour(vm, zone)?;
 
-    let message = format!(
+    let mut message = format!(
         "host {} costs {} until it is returned, as a {} in {} with its disk and address; traffic is extra. If that is \
          sold out, another type may cost up to {} without them",
         row.name,
@@ -47,5 +57,15 @@ fn price(state: &State, row: &RentedHost) -> Option<v1::Warning> {
         zone.zone()?.region,
         format_per_hour(vm.spec.rent.as_ref()?.price_max_micros_per_hour),
     );
+
+    // The user may be repeating a command that was interrupted.
+    let is_empty = |it: &RentedHost| {
+        state.host_in(it).is_none_or(|host| state.instances_on(host.id).next().is_none())
+    };
+    let mut others =
+        state.rented_hosts.values().filter(|it| it.vm != row.vm && it.step <= Step::Ready);
+    if let Some(unused) = others.find(|it| is_empty(it)) {
+        message = format!("{message}. Host {} is rented already, and has no VM", unused.name);
+    }
     Some(about(row, "price_limit", message))
 }
