@@ -220,7 +220,7 @@ var adminTexts = {
     returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then.",
     keep: "Keep",
     keepTitle: (name2) => `Keep ${name2}`,
-    keepEffect: "Its return is cancelled, and it takes VMs again. It is billed until it is returned."
+    keepEffect: "Its return is cancelled, and it takes VMs again. It then has no end, and is billed until it is returned."
   },
   hostDevices: {
     title: "Devices",
@@ -8823,9 +8823,9 @@ function giveBack({ id: id2, name: name2 }) {
   );
 }
 function keep({ id: id2, name: name2 }) {
-  const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:keep`);
+  const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:keep`, { until: "" });
   openDialog(
-    a(ActionDialog, { title: t74.keepTitle(name2), verb: t74.keep, command: () => novacron("host keep", [name2]), run, children: a("p", { children: t74.keepEffect }) })
+    a(ActionDialog, { title: t74.keepTitle(name2), verb: t74.keep, command: () => novacron("host keep", [name2], { until: "none" }), run, children: a("p", { children: t74.keepEffect }) })
   );
 }
 var endOf = ({ endedAt, until: until2, idleUntil }) => endedAt || [until2, idleUntil].filter(Boolean).sort()[0];

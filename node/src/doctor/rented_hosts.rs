@@ -15,7 +15,8 @@ pub(super) async fn check(client: &Client) -> Vec<Finding> {
 
     let returning = hosts.iter().filter(|host| host.status == "returning").map(|host| {
         let found = format!("host {} is still billed: {}", host.name, host.message);
-        let remedy = format!("remove what keeps it, or run `novacron host keep {}`", host.name);
+        let remedy =
+            format!("remove what keeps it, or run `novacron host keep {} --until TIME`", host.name);
         Finding::warning(&format!("rented-host.{}", host.name), found, remedy)
     });
     returning.chain(check_keys(client, &hosts).await).collect()

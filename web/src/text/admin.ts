@@ -83,7 +83,7 @@ export const adminTexts = {
     returnEffect: "Its VMs migrate to other hosts. Its machine is deleted once it has no disk left, and is billed until then.",
     keep: "Keep",
     keepTitle: (name: string) => `Keep ${name}`,
-    keepEffect: "Its return is cancelled, and it takes VMs again. It is billed until it is returned.",
+    keepEffect: "Its return is cancelled, and it takes VMs again. It then has no end, and is billed until it is returned.",
   },
   hostDevices: {
     title: "Devices",

@@ -145,7 +145,7 @@ pub enum HostVerb {
     Return {
         /// The name or id of the host.
         name: String,
-        /// Delete the machine at once, with its orphaned disks, its replicas and the disks of deleted VMs. It must have
+        /// Delete the machine at once, with its orphaned disks, its replicas, and its deleted VMs and volumes. It must have
         /// no VMs and no volumes.
         #[arg(long)]
         discard_disks: bool,

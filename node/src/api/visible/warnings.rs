@@ -53,14 +53,17 @@ impl CallerView {
         {
             return far::lost_work(before, new);
         }
+        if let Change::RentedHost(Row::Put(new)) = change
+            && self.sees_row(&**new)
+        {
+            return rented_host::of_change(before, self.state(), new);
+        }
 
         let warning = if let Change::VmGroup(Row::Put(new)) = change {
             self.rollout(before, new)
         } else if let Change::Operation(Row::Put(new)) = change {
             let reset = || rented_host::reset(before, new).filter(|_| self.sees_cluster());
             self.lost_writes(before, new).or_else(reset)
-        } else if let Change::RentedHost(Row::Put(new)) = change {
-            rented_host::of_change(before, self.state(), new).filter(|_| self.sees_row(&**new))
         } else if let Change::Provider(Row::Put(new)) = change {
             rented_host::new_trust(before, new).filter(|_| self.sees_row(&**new))
         } else if let Change::BackupStore(Row::Put(new)) = change {

@@ -114,6 +114,23 @@ async fn volume_holds_up_the_idle_return_until_it_is_purged() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn discarding_names_the_vms_that_lose_their_replica() {
+    let (lab, shell, nodes) = start("cloud-of-a-replica").await;
+    shell.check(&[
+        ("cluster mark-far cloud-1 --replicas", 0, ""),
+        ("vm create db --image tiny --memory 64 --disk 16M", 0, ""),
+        ("backup-policy set mirror --replica", 0, ""),
+    ]);
+    blocking::until("there is no replica", || {
+        shell.ok("replica list -o csv --no-headers --columns host,state").out.contains("cloud-1,ok")
+    });
+
+    shell.check(&[("host return cloud-1 --discard-disks", 0, "VM default/db loses its replica")]);
+    nodes.stop().await;
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn setup_and_programs_need_the_password_of_a_machine() {
     let lab = Lab::start(1, 0, 0).await;
     for path in [SETUP_PATH, PROGRAMS_PATH] {

@@ -26,9 +26,9 @@ function giveBack({ id, name }: RentedHost): void {
 }
 
 function keep({ id, name }: RentedHost): void {
-  const run = async () => void (await change("POST", `${urlPath`/v1/rented-hosts/${id}`}:keep`));
+  const run = async () => void (await change("POST", `${urlPath`/v1/rented-hosts/${id}`}:keep`, { until: "" }));
   openDialog(
-    <ActionDialog title={t.keepTitle(name)} verb={t.keep} command={() => novacron("host keep", [name])} run={run}>
+    <ActionDialog title={t.keepTitle(name)} verb={t.keep} command={() => novacron("host keep", [name], { until: "none" })} run={run}>
       <p>{t.keepEffect}</p>
     </ActionDialog>,
   );

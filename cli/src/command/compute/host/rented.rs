@@ -39,26 +39,26 @@ pub struct RentFlags {
     disk: u32,
     #[command(flatten)]
     work: FarOptions,
-    /// When its return begins: a time from now such as 14d, or a date. After 30 minutes without VMs it begins anyway.
+    /// When its return begins: a time from now such as 14d, or a date. After 30 minutes without VMs or replicas it begins anyway.
     #[arg(long, value_name = "TIME", value_parser = when::until)]
     until: Option<String>,
     /// The name of the host and of its node. Default: the provider's name and a number.
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     /// An image of Debian that is mapped at the provider. Default: debian-12 or debian-13, as the node has.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Machine")]
     image: Option<String>,
     /// The region, if the provider has several.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Machine")]
     region: Option<String>,
     /// Rent only in this zone, as the provider names it.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Machine")]
     zone: Option<String>,
     /// Rent only this type of machine. Default: the cheapest that is large enough and can run guests.
-    #[arg(long, value_name = "TYPE")]
+    #[arg(long, value_name = "TYPE", help_heading = "Machine")]
     machine: Option<String>,
     /// The most that its machine may cost, such as 1.00/h. Default: a quarter more than the cheapest type.
-    #[arg(long, value_name = "PRICE", value_parser = price::parse)]
+    #[arg(long, value_name = "PRICE", value_parser = price::parse, help_heading = "Machine")]
     price_max: Option<u64>,
     /// Rent it even where the `--where` or `--attested` of a VM excludes the place. Every node has all user data.
     #[arg(long)]

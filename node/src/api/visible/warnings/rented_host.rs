@@ -6,21 +6,45 @@ use domain::{
     provider::Provider,
     rental::format_per_hour,
     rented_host::{RentedHost, Step},
+    vm::Vm,
 };
 use proto::v1;
 
 use super::about;
 
-pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Option<v1::Warning> {
-    let Some(old) = before.rented_hosts.get(&new.vm) else { return price(after, new) };
+pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Vec<v1::Warning> {
+    let Some(old) = before.rented_hosts.get(&new.vm) else {
+        return Vec::from_iter(price(after, new));
+    };
 
-    let has_disks = before.host_in(old).is_some() || old.step != Step::Installing;
+    let host = before.host_in(old);
+    let has_disks = host.is_some() || old.step != Step::Installing;
+    if !has_disks || old.step >= Step::Deleting || new.step != Step::Deleting {
+        return Vec::new();
+    }
+
     let message = format!(
         "the machine of host {} is deleted for good, with its orphaned disks, its replicas, and its deleted VMs and volumes",
         new.name
     );
-    (has_disks && old.step < Step::Deleting && new.step == Step::Deleting)
-        .then(|| about(new, "purge", message))
+    let replicas = host.into_iter().flat_map(|host| before.replicas_on(host.id));
+    let vms = replicas.filter_map(|replica| before.vms.get(&replica.vm));
+    [about(new, "purge", message)]
+        .into_iter()
+        .chain(vms.map(|vm| lost_replica(before, vm)))
+        .collect()
+}
+
+fn lost_replica(state: &State, vm: &Vm) -> v1::Warning {
+    let mut message = format!("VM {}/{} loses its replica", vm.project, vm.name);
+    if let Some(lost) = state.host_of(vm).filter(|host| !host.is_reachable()) {
+        message = format!(
+            "{message}, which may be the last copy of its disks, since host {0} is lost. To start the VM from it, run \
+             `novacron host confirm-dead {0}` first, and see `novacron replica list`",
+            lost.name
+        );
+    }
+    about(vm, "replica", message)
 }
 
 pub(super) fn reset(before: &State, new: &Operation) -> Option<v1::Warning> {
