@@ -16,7 +16,7 @@ const PLAIN_TEXTS: &str = "\
     network_config of origin peer_address profile proof query reason recovery_key region regions \
     remove remove_labels run_policy scopes secret severity sha256 signal signing_request since \
     skip_disks state store_id summary test test_console_text ticket time_zone \
-    unset until update_mask upload url user_data when_silent \
+    unset until update_mask upload url user_data when_silent zone \
     description group_by method order_by parts receiver request \
     first from_prefixes ip ipv6 last port ports prefix publish routed \
     failure_domain health_check import_disks machine_type only os unattend schedule target when";
