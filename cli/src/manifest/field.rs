@@ -185,6 +185,7 @@ const RENT: &[Field] = &[
     field("machine", FieldType::Text, "machine: m6a.large"),
     field("sharedCpus", FieldType::Bool, "sharedCpus: true"),
     field("spot", FieldType::Bool, "spot: true"),
+    field("nested", FieldType::Bool, "nested: true"),
 ];
 
 /// The errors found in a file.
