@@ -71,7 +71,7 @@ const FILES: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// What a password opens.
+/// The use of a password.
 #[derive(Clone, Copy)]
 pub enum Purpose {
     /// [`SETUP_PATH`], until the machine has joined. The user data have this one.

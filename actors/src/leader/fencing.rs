@@ -34,7 +34,7 @@ pub(super) struct FencingRunner {
     last_run: BTreeMap<HostId, AgentRun>,
 }
 
-/// What powers a host off.
+/// The means of powering a host off.
 enum Agent {
     Program(FencingAgent),
     /// The provider of a rented host, whose machine is this VM.

@@ -1,4 +1,4 @@
-//! On a rented host: follows the site to another release. Nobody can log in there to install it.
+//! On a rented host: follows the site to another release. Its machine has no SSH server.
 
 use std::{
     path::Path,

@@ -79,7 +79,7 @@ pub enum RentedHostCommand {
         /// The id of a drain, should it begin one.
         operation: OperationId,
     },
-    /// Have the provider stop the machine of a lost host, so that its VMs can fail over.
+    /// Stop the machine of a lost host, so that its VMs can fail over.
     PowerOff {
         /// The rented host.
         vm: VmId,

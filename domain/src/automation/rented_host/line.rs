@@ -30,7 +30,7 @@ pub enum LineKey {
 /// One end of the line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Its own key.
+    /// The key of this end.
     pub key: LineKey,
     /// The address from which it sends. A rented host has it on the device.
     pub address: Ipv4Addr,
@@ -43,7 +43,7 @@ pub struct Line {
 /// Another end of the line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinePeer {
-    /// Its key.
+    /// The key of the peer.
     pub key: LineKey,
     /// Where it is dialled. `None`: it dials itself.
     pub endpoint: Option<SocketAddr>,

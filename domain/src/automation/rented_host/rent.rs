@@ -227,7 +227,7 @@ fn offer_provider(draft: &mut Draft, provider: &Provider) -> Result<(), Rejected
         project::create(draft, name.clone())?;
     }
 
-    // Whoever has a role there could use that allowance.
+    // Any user of the project could use that allowance.
     hooks::ensure_no_roles(draft, &name)?;
     let Some(project) = draft.state().projects.get(&name) else { return Ok(()) };
 
@@ -296,7 +296,7 @@ impl State {
     /// The zone and the machine that the VM of a rented host would get now.
     ///
     /// # Errors
-    /// If there is none. The reason is a phrase, such as "without known prices".
+    /// If no zone has one. The reason is a phrase, such as "without known prices".
     pub fn cheapest_machine(&self, vm: &Vm) -> Result<(&Host, Rental), String> {
         let policy = vm.spec.rent.as_ref().ok_or("not rented")?;
         let provider = policy.provider.as_ref().and_then(|name| self.provider_named(name));

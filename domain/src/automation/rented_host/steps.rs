@@ -39,7 +39,7 @@ enum Next {
     ProveOff,
     /// The machine must run again.
     Start,
-    /// The host has become empty at this time, or has ceased to be so.
+    /// The host has become empty at this time, or is in use again.
     NoteEmpty(Option<u64>),
     /// The return begins for this reason.
     Return(&'static str),
@@ -184,7 +184,7 @@ impl State {
             return Some(Next::Return("its end has come"));
         }
 
-        // Canaries come and go. Other data hold up the return, so that somebody learns of the bill.
+        // Canaries come and go. Other data hold up the return, which raises an alert.
         let mut vms = self.instances_on(host.id).filter_map(|it| self.vms.get(&it.vm));
         let is_empty = vms.all(|vm| self.is_temporary(vm)) && !self.holds_replica(host.id);
         if is_empty != row.empty_since_ms.is_some() {

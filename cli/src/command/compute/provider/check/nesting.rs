@@ -7,7 +7,7 @@ use super::report::Observation;
 /// The first word of the guest's answer. The random word and the output of `kvm.py` follow.
 const MARKER: &str = "novacron-kvm";
 
-/// What the guest has found.
+/// The guest's findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Answer {
     /// `runs`, `missing` or `fails`.
