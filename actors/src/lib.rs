@@ -26,6 +26,7 @@ mod disk;
 mod files;
 pub mod gate;
 mod group_loads;
+mod guest_checks;
 mod host;
 pub mod injected_panic;
 mod jitter;

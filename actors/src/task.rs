@@ -44,6 +44,7 @@ mod automation {
     pub(super) mod metering;
     pub(super) mod needs;
     pub(super) mod peaks;
+    pub(super) mod recovery_checks;
     pub(super) mod rented_host_reports;
     pub(super) mod rented_host_upgrade;
     pub(super) mod rented_hosts;

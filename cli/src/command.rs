@@ -21,7 +21,7 @@ use anyhow::Result;
 use clap::Subcommand;
 
 use crate::{Session, output::Output, source::catalogue};
-use automation::{advice, commitment, vm_group};
+use automation::{advice, commitment, recovery, vm_group};
 use compute::{
     host, image, location, migration_policy, operation, orphan, pool, project, provider, setting,
     snapshot, territory, vm, volume,
@@ -78,6 +78,9 @@ pub enum Command {
     /// Keep copies of a project in another cluster, rehearse its recovery, and fail over to it.
     #[command(subcommand)]
     Standby(standby::Verb),
+    /// Recover the VMs of a lost site, and rehearse that. The program parses it, since it may have to make a node first.
+    #[command(skip)]
+    Recovery(recovery::Action),
     /// Manage the images that VMs boot from.
     #[command(subcommand)]
     Image(image::ImageVerb),
@@ -220,6 +223,7 @@ impl Command {
             || matches!(self, Command::Store(verb) if verb.runs_job())
             || matches!(self, Command::Vm(vm::Verb::Migrate { flags, .. }) if flags.cloud.is_used())
             || matches!(self, Command::Standby(verb) if verb.starts_vms())
+            || matches!(self, Command::Recovery(action) if action.restores_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
             || matches!(self, Command::Cluster(cluster::Verb::Maintain(_)))
     }
@@ -256,6 +260,7 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::BackupPolicy(verb) => backup_policy::run(session, verb).await,
         Command::Replica(verb) => replica::run(session, verb).await,
         Command::Standby(verb) => standby::run(session, verb).await,
+        Command::Recovery(action) => recovery::run(session, action).await,
         Command::Store(verb) => store::run(session, verb).await,
         Command::Host(verb) => host::run(session, verb).await,
         Command::Provider(verb) => provider::run(session, verb).await,

@@ -28,7 +28,8 @@ pub const TOPICS: &[(&str, &[(&str, &str)])] = &[
         "Backups",
         &[
             ("backup, backup-policy, store", "Back up and restore VMs"),
-            ("replica, standby, orphan", "Keep copies elsewhere, and recover unused disks"),
+            ("replica, standby", "Keep copies on other hosts, or in another cluster"),
+            ("recovery, orphan", "Bring back a lost site, or unused disks"),
         ],
     ),
     (

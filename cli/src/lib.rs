@@ -38,6 +38,9 @@ mod when;
 pub use access::{Access, AccessOptions, NewAccessFile};
 pub use command::{
     Command,
+    automation::recovery::{
+        Action as RecoveryAction, StartFlags as RecoveryFlags, Verb as RecoveryVerb,
+    },
     cluster::far::{FarOptions, describe_far},
     cluster::{
         other_receiver_failures,

@@ -2,6 +2,7 @@
 
 pub mod advice;
 pub mod maintenance;
+pub mod recovery;
 pub mod rented_host;
 pub mod schedule;
 pub mod vm_group;

@@ -9,6 +9,7 @@ mod membership;
 mod node;
 mod notify;
 mod program;
+mod recovery;
 mod resident;
 mod run;
 mod service;
@@ -63,6 +64,9 @@ enum Command {
     /// `join` writes one and starts the node, as `init` does. The machine gets an admin credential of its own, which
     /// ends when its node is removed.
     Join(Join),
+    /// Bring the VMs of a lost site back from its backups, and rehearse that.
+    #[command(subcommand)]
+    Recovery(recovery::Verb),
     /// Run this machine's node in the foreground.
     Run(ConfigFile),
     /// Reset or recover this machine's node, fetch a backup for it, and prepare its pools and hosts.
@@ -116,6 +120,7 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
         Command::Run(file) => run::run(&file).await,
         Command::Init(options) => membership::init(options).await,
         Command::Join(options) => membership::join(options).await,
+        Command::Recovery(verb) => recovery::run(verb, cli.common).await,
         Command::Dashboard(options) => dashboard::run(options, &cli.common).await,
         Command::Dev(options) => dev::run(options, &cli.common).await,
         Command::Node(verb) => node::run(verb, cli.common).await,

@@ -176,12 +176,25 @@ impl DevCluster {
             cluster.wait_for_hosts().await?;
             return Ok(cluster);
         }
-        let cluster = DevCluster::create(options, &saved_file).await?;
+        let cluster = DevCluster::create(options, &saved_file, None).await?;
         cluster.wait_for_hosts().await?;
         Ok(cluster)
     }
 
-    async fn create(options: DevOptions, saved_file: &Path) -> Result<DevCluster> {
+    /// Restores a cluster from a backup, into a directory that has none.
+    ///
+    /// # Errors
+    /// If the backup is damaged, or a node cannot be set up or started.
+    pub async fn restore(options: DevOptions, backup: &Path) -> Result<DevCluster> {
+        let saved_file = options.directory.join(SAVED_FILE);
+        DevCluster::create(options, &saved_file, Some(backup)).await
+    }
+
+    async fn create(
+        options: DevOptions,
+        saved_file: &Path,
+        backup: Option<&Path>,
+    ) -> Result<DevCluster> {
         let members: Vec<DevNode> = (1..=options.nodes)
             .map(|number| {
                 let directory = options.directory.join(format!("n{number}"));
@@ -199,7 +212,10 @@ impl DevCluster {
             hosts: Vec::new(),
         };
         let cluster_name = Name::new(options.name)?;
-        let created = node_setup::init(&setup, cluster_name, &expected_nodes).await?;
+        let created = match backup {
+            Some(backup) => node_setup::restore(&setup, backup, None, &expected_nodes).await?,
+            None => node_setup::init(&setup, cluster_name, &expected_nodes).await?,
+        };
         let access = Access {
             endpoints: members.iter().map(|member| member.api.to_string()).collect(),
             authority: created.authority,

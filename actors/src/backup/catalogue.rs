@@ -6,13 +6,14 @@ use backup_job::{Entry, Kind};
 use domain::{
     State,
     backup::{CopyState, Manifest},
-    backup_store::{CLUSTER_BACKUPS_LISTED, ClusterBackup},
+    backup_store::{CLUSTER_BACKUPS_KEPT, CLUSTER_BACKUPS_LISTED, ClusterBackup},
     cluster::Cluster,
     codec,
     id::BackupId,
     limit,
 };
 
+const DAY_MS: u64 = 86_400_000;
 /// The most bytes of manifests in one command.
 const BATCH_BYTES_MAX: usize = limit::COMMAND_BYTES_MAX / 2;
 
@@ -26,6 +27,30 @@ pub(super) fn own_cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<S
     let name = name_in_store(cluster);
     let own = entries.iter().filter(|it| it.kind == Kind::Cluster && it.name == name);
     own.map(|entry| entry.backup.clone()).collect()
+}
+
+/// The ids of a cluster's own backups that a prune removes.
+pub(super) fn expired_cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<String> {
+    let name = name_in_store(cluster);
+    let own = entries.iter().filter(|it| it.kind == Kind::Cluster && it.name == name);
+    let own: Vec<_> = own.collect();
+
+    let times: Vec<_> = own.iter().map(|entry| entry.taken_wall_ms).collect();
+    expired(&times).into_iter().map(|position| own[position].backup.clone()).collect()
+}
+
+/// The positions of the ascending times that are neither among the newest, nor the last of one of the newest days.
+fn expired(times: &[u64]) -> Vec<usize> {
+    let mut days = BTreeSet::new();
+    let mut expired = Vec::new();
+
+    for (newer, (position, time)) in times.iter().enumerate().rev().enumerate() {
+        let is_last_of_day = days.len() < CLUSTER_BACKUPS_KEPT && days.insert(time / DAY_MS);
+        if newer >= CLUSTER_BACKUPS_KEPT && !is_last_of_day {
+            expired.push(position);
+        }
+    }
+    expired
 }
 
 /// The newest backups of all clusters.
@@ -93,6 +118,20 @@ fn batches<T>(items: Vec<(usize, T)>) -> Vec<Vec<T>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn frequent_backups_of_the_cluster_do_not_displace_older_days() {
+        // The number of days, the backups on each, and how many stay.
+        for (days, daily, kept) in
+            [(0, 1, 0), (14, 1, 14), (20, 1, 14), (1, 24, 14), (3, 24, 16), (20, 24, 27)]
+        {
+            let times: Vec<_> = (0..days * daily).map(|at| at * DAY_MS / daily).collect();
+            let expired = expired(&times);
+
+            assert_eq!(times.len() - expired.len(), kept, "{days} days with {daily}");
+            assert!(expired.iter().all(|position| position + CLUSTER_BACKUPS_KEPT < times.len()));
+        }
+    }
 
     #[test]
     fn batches_stay_within_the_limits_of_a_command() {

@@ -6,10 +6,7 @@ use backup_job::{Entry, FailureKind, Kind, Output, Save, Task};
 use domain::{
     State,
     backup::{BackupCommand, CopyState},
-    backup_store::{
-        CLUSTER_BACKUPS_KEPT, Job, LockPeriod, Overwritten, PendingJob, Report, StoreCommand,
-        StoreUsage,
-    },
+    backup_store::{Job, LockPeriod, Overwritten, PendingJob, Report, StoreCommand, StoreUsage},
     cluster::Cluster,
     envelope::Command,
     id::{BackupId, OperationId},
@@ -21,7 +18,10 @@ use raft_store::Store;
 use super::{
     JobContext,
     attempts::{Setback, Tracker},
-    catalogue::{cluster_backups, ids, name_in_store, new_backups, own_cluster_backups},
+    catalogue::{
+        cluster_backups, expired_cluster_backups, ids, name_in_store, new_backups,
+        own_cluster_backups,
+    },
     image_files, unexpected_output,
 };
 use crate::backup_program::{blocking, permanent, transient};
@@ -219,8 +219,7 @@ impl Attempt<'_> {
         let (entries, before) = self.list().await?;
         self.compare(&entries).await?;
         self.context.newest().await?.state.ensure_store_prunes(self.store)?;
-        let mut expired = own_cluster_backups(&entries, self.cluster()?);
-        expired.truncate(expired.len().saturating_sub(CLUSTER_BACKUPS_KEPT));
+        let expired = expired_cluster_backups(&entries, self.cluster()?);
         if !expired.is_empty() {
             let removed = Report::RemovedClusterBackups(ids(&expired));
             self.run(Task::Forget(expired)).await?;

@@ -2,4 +2,5 @@
 
 pub(crate) mod advice;
 pub(crate) mod commitment;
+pub(crate) mod recovery;
 pub(crate) mod vm_group;

@@ -15,6 +15,7 @@ mod steps;
 
 pub use command::{NewRentedHost, RentedHostCommand};
 pub use line::{Line, LineKey, LinePeer};
+pub(crate) use rent::{place_refusal, region};
 pub(crate) use steps::record_join;
 
 use std::{collections::BTreeMap, net::SocketAddrV4, sync::Arc};
@@ -28,7 +29,7 @@ use crate::{
     name::Name,
     node::Far,
     principal::Principal,
-    rejected::{Reason, Rejected},
+    rejected::{Reason, Rejected, Violation},
     table::{Resource, identify},
     variants::variants,
     vm::Vm,
@@ -155,6 +156,15 @@ pub(crate) fn work_of_joiner(state: &State, token: TokenId) -> Option<Far> {
     let mut far = row.far.clone();
     far.projects.retain(|project| state.projects.contains_key(project));
     Some(far)
+}
+
+/// Refuses a role in the machines' project, whose users could rent up to the provider's limit.
+pub(crate) fn ensure_open_to_roles(state: &State, project: &Name) -> Result<(), Rejected> {
+    let is_reserved = !state.rented_hosts.is_empty() && *project == project_name();
+    let message = "has the machines of rented hosts, and so no users; choose another project";
+    Rejected::check_violations(Vec::from_iter(
+        is_reserved.then(|| Violation::new("project", message)),
+    ))
 }
 
 /// Keeps the machine of a rented host off the cluster's own hosts.

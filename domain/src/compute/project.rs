@@ -149,6 +149,8 @@ pub(crate) fn create(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
 
 /// Refuses a credential for a project whose VMs reach those of others.
 pub(crate) fn may_have_credentials(state: &State, name: &Name) -> Result<(), Rejected> {
+    crate::hooks::ensure_open_to_roles(state, name)?;
+
     if find_project(state, name)?.may_have_credentials() {
         return Ok(());
     }

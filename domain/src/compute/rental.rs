@@ -9,6 +9,7 @@ mod existing_machine;
 mod nesting;
 mod record;
 
+pub(crate) use nesting::can_nest;
 pub use nesting::has_nesting;
 pub use record::MachineRecord;
 

@@ -56,6 +56,7 @@ pub(crate) fn public_fields(kind: &str) -> &'static [&'static str] {
         "volume" => &["size_mib", "pool", "encrypt", "attached", "read_only"],
         "provider" => &["kind", "limit", "budget_micros"],
         "rented host" => &["provider", "far", "step", "until_wall_ms"],
+        "recovery" => &["request", "machines", "step"],
         "network" => &["private", "prefixes", "routed", "joined", "vlan"],
         "firewall" => &["spec"],
         "address" => &["pool", "ip", "vm"],

@@ -205,6 +205,7 @@ pub(crate) fn tick(draft: &mut Draft) {
         crate::cloud_migration::tick,
         crate::authority::advance,
         crate::shutdown::tick,
+        crate::recovery::tick,
     ] {
         expire(draft);
         reconcile(draft);

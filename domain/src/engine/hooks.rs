@@ -96,10 +96,14 @@ pub(crate) fn site_tie(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     network::site_tie(state, vm, host).or_else(witness)
 }
 
-/// The stores that a VM's host must open.
+/// The stores that a VM's host must open. One that a restored cluster has not read yet may be lost with the site.
 pub(crate) fn stores_of<'a>(state: &'a State, vm: &'a Vm) -> impl Iterator<Item = &'a Name> {
     let restore = vm.restore.iter().map(|restore| &restore.store);
-    restore.chain(state.backup_policy_of(vm).and_then(|policy| policy.rules.store.as_ref()))
+    let of_policy = state.backup_policy_of(vm).and_then(|policy| policy.rules.store.as_ref());
+
+    let is_read =
+        |name: &&Name| state.backup_stores.get(*name).is_none_or(|it| !state.needs_scan(it));
+    restore.chain(of_policy.filter(is_read))
 }
 
 /// Precedes a change of a VM's end, and may refuse it.
@@ -202,6 +206,11 @@ pub(crate) fn ensure_snapshot_unused(
 /// Whether the keys of disks can be derived, at least once the cluster's secrets are unlocked.
 pub(crate) fn can_encrypt(state: &State) -> bool {
     state.data_key().is_some()
+}
+
+/// Refuses a role in a project that a feature has reserved.
+pub(crate) fn ensure_open_to_roles(state: &State, project: &Name) -> Result<(), Rejected> {
+    rented_host::ensure_open_to_roles(state, project)
 }
 
 /// Refuses if anybody has a role in a project.

@@ -13,7 +13,7 @@ use crate::{
     name::Name,
     network, node, operation, orphan,
     principal::Access,
-    project, provider, region,
+    project, provider, recovery, region,
     rejected::Rejected,
     remote, rented_host, replica, restore, schedule,
     scope::CommandScope,
@@ -226,6 +226,7 @@ resources! {
     maintenances: Maintenance(maintenance::Maintenance) = 51,
     shutdowns: Shutdown(shutdown::Shutdown) = 52,
     rented_hosts: RentedHost(rented_host::RentedHost) = 53,
+    recoveries: Recovery(recovery::Recovery) = 54,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -313,6 +314,11 @@ commands! {
     // A rented host consists of these rows, and admission can refuse each.
     RentedHost(rented_host::RentedHostCommand) since 8 writes [
         rented_host::RentedHost, project::Project, vm::Vm, token::JoinToken, node::Node, host::Host
+    ],
+    // A recovery confirms hosts and providers, and rents hosts. Each can be refused.
+    Recovery(recovery::RecoveryCommand) since 8 writes [
+        recovery::Recovery, host::Host, provider::Provider, rented_host::RentedHost, project::Project, vm::Vm,
+        token::JoinToken
     ],
 }
 

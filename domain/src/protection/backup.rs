@@ -259,7 +259,11 @@ impl State {
     }
 
     /// The backups that have this state in a store, by id.
-    pub fn backups_at(&self, store: &Name, state: CopyState) -> impl Iterator<Item = &Arc<Backup>> {
+    pub fn backups_at(
+        &self,
+        store: &Name,
+        state: CopyState,
+    ) -> impl DoubleEndedIterator<Item = &Arc<Backup>> {
         let all = (store.clone(), state, FIRST_ID)..=(store.clone(), state, LAST_ID);
         self.indexes.backup_copies.range(all).filter_map(|(.., id)| self.backups.get(id))
     }

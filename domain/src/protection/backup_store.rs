@@ -89,7 +89,7 @@ pub struct BackupStore {
     pub append_only: bool,
     /// Its country and agreements, as on hosts, for the rules of VMs.
     pub labels: Labels,
-    /// Whether it gets a backup of the cluster every day.
+    /// Whether it gets a backup of the cluster every day, and after backups of VMs.
     pub cluster_backups: bool,
     /// The epoch in which an admin confirmed that this cluster may delete backups in it. 0: never.
     pub confirmed_epoch: u16,

@@ -11,10 +11,13 @@ mod begin;
 mod command;
 mod lifecycle;
 mod new_vm;
+mod own_id;
 
-pub(crate) use begin::create_volume;
+pub(crate) use begin::{begin_with, create_volume};
 pub use command::{RestoreCommand, RestoreRequest, RestoreTarget};
 pub(crate) use lifecycle::{ensure_not_stuck, failed, hold_all, host_refusal, reconcile};
+pub(crate) use new_vm::fits_disks;
+pub(crate) use own_id::begin_under_own_id;
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -107,6 +107,10 @@ pub const UPLOADS_PER_HOST_MAX: usize = 2;
 pub const RESTORES_PER_HOST_MAX: usize = 2;
 /// Most unfinished restores in a cluster.
 pub const RESTORES_MAX: usize = 1_000;
+/// The VMs in one recovery or rehearsal.
+pub const RECOVERY_VMS_MAX: usize = 1_000;
+/// The duration of a recovery or a rehearsal, seconds.
+pub const RECOVERY_S_MAX: u32 = 7 * 24 * 3_600;
 /// Boot tests that run at a time in a cluster.
 pub const BOOT_TESTS_MAX: usize = 4;
 /// Longest time that a guest can be given to respond in a boot test, seconds.

@@ -301,6 +301,8 @@ features! {
         RateLimits,
         /// The VM that a cloud migration has left behind knows its successor by its id, also after further migrations.
         RecordedSuccessors,
+        /// The VMs of lost hosts can be recovered under their ids, and that can be rehearsed.
+        Recoveries,
         /// Regions can be added to a provider, and removed from it.
         RegionChanges,
         /// Machines can be rented with nested virtualization, and as hosts.

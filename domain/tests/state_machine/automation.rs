@@ -2,6 +2,7 @@
 
 pub(crate) mod advice;
 mod maintenance;
+mod recoveries;
 mod rented_hosts;
 pub(crate) mod schedules;
 pub(crate) mod vm_groups;

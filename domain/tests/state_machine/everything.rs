@@ -53,6 +53,12 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("rented-host.power-off", "a site is one node, which stands for its quorum"),
     ("rented-host.setup-failed", "a site is one node, which stands for its quorum"),
     ("rented-host.inspected", "a site is one node, which stands for its quorum"),
+    (
+        "recovery.begin",
+        "it takes an admin's word that all hosts are off, and those of a walk return",
+    ),
+    ("recovery.cancel", "no recovery begins"),
+    ("recovery.checked", "no recovery begins"),
     ("provider.trust-hosts", "no host is rented"),
     ("rotation.key-shown", "a theft would revoke the credential of the walk"),
 ];

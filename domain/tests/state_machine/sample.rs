@@ -14,6 +14,8 @@ pub mod networks;
 pub mod orphans;
 #[path = "sample/power.rs"]
 mod power;
+#[path = "sample/recoveries.rs"]
+pub mod recoveries;
 #[path = "sample/remote.rs"]
 pub mod remote;
 #[path = "sample/rented_hosts.rs"]
@@ -117,6 +119,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(networks::of_gates());
     all.extend(far_nodes().map(Command::Node));
     all.extend(rented_hosts::commands());
+    all.extend(recoveries::commands());
     all
 }
 

@@ -34,7 +34,33 @@ pub(super) struct FetchBackup {
     secret: SecretOptions,
 }
 
+impl FetchBackup {
+    pub(super) const fn new(
+        url: String,
+        out: PathBuf,
+        backup: Option<String>,
+        secret: SecretOptions,
+    ) -> FetchBackup {
+        FetchBackup { url, out, backup, list: false, as_of: None, secret }
+    }
+}
+
+/// Runs the command, and prints the next one.
 pub(super) async fn run(options: FetchBackup) -> Result<()> {
+    open_and_fetch(&options, |line| println!("{line}")).await?;
+    if options.list {
+        return Ok(());
+    }
+
+    println!("Restore the cluster:  novacron init --restore {}", options.out.display());
+    if let Some(time) = options.as_of {
+        println!("After `novacron secret unlock`:  novacron store update STORE --as-of {time:.0}");
+    }
+    Ok(())
+}
+
+/// `say` prints the progress.
+pub(super) async fn open_and_fetch(options: &FetchBackup, say: fn(&str)) -> Result<()> {
     let location: Location = options.url.parse().map_err(|why| anyhow!("the address {why}"))?;
     let secret = options.secret.read_for(&options.url, false)?;
     let secret = backup_program::merge_secret(StoreSecret::default(), secret);
@@ -54,12 +80,17 @@ pub(super) async fn run(options: FetchBackup) -> Result<()> {
     let work = std::env::temp_dir().join(format!("novacron-{}", uuid::Uuid::new_v4().simple()));
     let created = DirBuilder::new().mode(0o700).create(&work);
     created.with_context(|| format!("cannot create {}", work.display()))?;
-    let result = fetch(&backup_program::open(&work), &store, &options).await;
+    let result = fetch(&backup_program::open(&work), &store, options, say).await;
     let _ = std::fs::remove_dir_all(&work);
     result
 }
 
-async fn fetch(program: &BackupProgram, store: &StoreAccess, options: &FetchBackup) -> Result<()> {
+async fn fetch(
+    program: &BackupProgram,
+    store: &StoreAccess,
+    options: &FetchBackup,
+    say: fn(&str),
+) -> Result<()> {
     let listed = program.run(store.clone(), Task::List, 0, |_, _| ()).await;
     let Output::Listed { mut backups, .. } = listed.map_err(|it| anyhow!(it.message))? else {
         bail!("novacron-backup gave an unexpected result; install this version's");
@@ -78,7 +109,7 @@ async fn fetch(program: &BackupProgram, store: &StoreAccess, options: &FetchBack
     }
     let (chosen, out) = (choose(&backups, options.backup.as_deref())?, &options.out);
     let taken = format_time(chosen.taken_wall_ms);
-    println!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, cluster_of(chosen));
+    say(&format!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, cluster_of(chosen)));
     // The state has user data, which is not encrypted.
     let created = DirBuilder::new().mode(0o700).recursive(true).create(out);
     created.with_context(|| format!("cannot create {}", out.display()))?;
@@ -96,10 +127,6 @@ async fn fetch(program: &BackupProgram, store: &StoreAccess, options: &FetchBack
         Ok(_) => {}
     }
     node_setup::missing_images(out)?.inspect(|text| eprintln!("warning: {text}"));
-    println!("Restore the cluster:  novacron init --restore {}", out.display());
-    if let Some(time) = options.as_of {
-        println!("After `novacron secret unlock`:  novacron store update STORE --as-of {time:.0}");
-    }
     Ok(())
 }
 
@@ -112,7 +139,7 @@ fn cluster_of(entry: &Entry) -> String {
 
 /// Chooses among backups that are ordered oldest first.
 fn choose<'a>(backups: &'a [Entry], id: Option<&str>) -> Result<&'a Entry> {
-    const REMEDY: &str = "choose one from --list with --backup ID";
+    const REMEDY: &str = "choose one from `novacron node fetch-backup --list` with --backup ID";
     if let Some(id) = id {
         let mut matching = backups.iter().filter(|entry| entry.backup.ends_with(id));
         return match (matching.next(), matching.next()) {

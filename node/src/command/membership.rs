@@ -94,6 +94,9 @@ pub(super) async fn init(options: Init) -> Result<()> {
     let data = machine_setup.config.node.data_directory.clone();
     match restore {
         Some(file) => {
+            println!(
+                "If a new machine has the name of a lost host, run `novacron host confirm-dead NAME`."
+            );
             println!("The cluster is restored from {}.", file.display());
             machine_setup.set_cluster_name(&IdentityFiles::load(&data)?.node.cluster_name)?;
         }
@@ -130,7 +133,7 @@ pub(super) async fn init(options: Init) -> Result<()> {
 }
 
 /// Creates or restores the cluster, and writes the access file. Skips the steps that an interrupted attempt completed.
-async fn create_cluster(
+pub(super) async fn create_cluster(
     machine_setup: &MachineSetup,
     access_out: &Path,
     restore: Option<&Path>,
@@ -199,9 +202,6 @@ async fn create_or_restore(
             for warning in node_setup::revived_access(file)? {
                 eprintln!("warning: {warning}");
             }
-            println!(
-                "If a new machine has the name of a lost host, run `novacron host confirm-dead NAME`."
-            );
             Ok(result)
         }
         None => {
@@ -212,7 +212,7 @@ async fn create_or_restore(
 }
 
 /// Sets up TLS for migration, and prints what keeps a host from running or receiving VMs. Neither fails the setup.
-async fn prepare_hosts(machine_setup: &MachineSetup) -> Result<()> {
+pub(super) async fn prepare_hosts(machine_setup: &MachineSetup) -> Result<()> {
     let config = &machine_setup.config;
     let data = &config.node.data_directory;
     let files = IdentityFiles::load(data)?;

@@ -208,6 +208,11 @@ async fn is_service_config(file: &Path) -> bool {
 }
 
 impl MachineOptions {
+    /// Returns these options for a machine that runs no VMs, unless `--driver` says otherwise.
+    pub(super) fn without_host(self) -> MachineOptions {
+        MachineOptions { driver: self.driver.or(Some(Driver::None)), ..self }
+    }
+
     /// Returns the first option that contradicts the configuration.
     fn contradicting_option(&self, config: &Config) -> Option<&'static str> {
         let MachineOptions { node, address, port, driver } = self;

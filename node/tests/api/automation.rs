@@ -4,5 +4,6 @@ pub(crate) mod advice;
 mod clients;
 mod described;
 mod read_back;
+mod recoveries;
 pub(crate) mod released_manifests;
 pub(crate) mod vm_groups;

@@ -58,13 +58,30 @@ impl Lab {
     /// Starts a cluster with the options as `change` leaves them.
     pub async fn launch(nodes: usize, hosts: usize, change: impl FnOnce(&mut DevOptions)) -> Lab {
         let directory = tempfile::tempdir().unwrap();
-        let mut options = DevOptions {
+        let mut options = Lab::options(nodes, hosts, directory.path());
+        change(&mut options);
+
+        let cluster = Box::pin(DevCluster::start(options)).await.unwrap();
+        Lab { cluster, directory }
+    }
+
+    /// Restores a cluster on one node without hosts. The hosts that it rents have networks.
+    pub async fn restore(backup: &Path) -> Lab {
+        let directory = tempfile::tempdir().unwrap();
+        let options = DevOptions { has_networks: true, ..Lab::options(1, 0, directory.path()) };
+
+        let cluster = Box::pin(DevCluster::restore(options, backup)).await.unwrap();
+        Lab { cluster, directory }
+    }
+
+    fn options(nodes: usize, hosts: usize, directory: &Path) -> DevOptions {
+        DevOptions {
             upkeep: Default::default(),
             api: Default::default(),
             name: "dev",
             nodes,
             hosts,
-            directory: directory.path().to_owned(),
+            directory: directory.to_owned(),
             simulator: Default::default(),
             has_networks: false,
             timing: Timing::relaxed(),
@@ -73,10 +90,7 @@ impl Lab {
             fencing_agents: [].into(),
             power_programs: [].into(),
             standby_program: None,
-        };
-        change(&mut options);
-        let cluster = Box::pin(DevCluster::start(options)).await.unwrap();
-        Lab { cluster, directory }
+        }
     }
 
     /// The cluster's directory, with a subdirectory for each node.

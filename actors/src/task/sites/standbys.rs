@@ -1,7 +1,6 @@
 //! The work of standbys apart from copying. Each node renews site leases, and checks its guests in a run. The leader
 //! sends plans and follows their responses, asks witnesses, begins rehearsals, and calls the user's program after a failover.
 
-mod checks;
 mod notify;
 mod site_leases;
 mod witness;
@@ -22,6 +21,7 @@ use tokio::time::Instant;
 
 use crate::{
     context::{Clouds, NodeContext},
+    guest_checks,
     periodic::PeriodicTask,
     remote::{self, Peers},
     task_set::TaskSet,
@@ -57,7 +57,13 @@ impl PeriodicTask for Standbys {
         let view = context.store.view();
         let state = &view.state;
         self.site_leases.start(context, &self.peers, state).await;
-        checks::start(&mut self.checks, context, state);
+
+        let runs = state.standbys.values().filter_map(|row| row.current_run());
+        let due = runs.flat_map(|run| run.due_checks()).collect();
+        guest_checks::start(&mut self.checks, context, state, due, |vm, starts, problem| {
+            Command::Standby(StandbyCommand::Checked { vm, starts, problem })
+        });
+
         self.tried.retain(|project, _| state.outbound(project).is_some());
         if state.standbys.is_empty() || !context.store.status().is_leader {
             return self.notifications.retain(|_| false);

@@ -61,15 +61,21 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             create_key(session, key.version, discard_secrets).await
         }
         Verb::Unlock { recovery_key } => {
-            let recovery_key = read_recovery_key(&recovery_key)?;
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::UnlockSecretsRequest { mutation, recovery_key };
-            let outcome = call!(session, SecretsClient, unlock_secrets, request).await?;
+            let outcome = unlock(session, &recovery_key).await?;
             session
                 .finish("the recovery key is right, and secrets can be used", Some(outcome))
                 .await
         }
     }
+}
+
+/// Unlocks the secrets with the recovery key in a file.
+pub(crate) async fn unlock(session: &Session, file: &Path) -> Result<v1::Outcome> {
+    let recovery_key = read_recovery_key(file)?;
+    let mutation = session.client.new_mutation().await?;
+
+    let request = v1::UnlockSecretsRequest { mutation, recovery_key };
+    Ok(call!(session, SecretsClient, unlock_secrets, request).await?)
 }
 
 /// Replaces the data key, if the cluster has one.
@@ -80,7 +86,7 @@ pub(crate) async fn rotate_if_any(session: &Session) -> Result<()> {
     }
 }
 
-async fn data_key(session: &Session) -> Result<v1::DataKey> {
+pub(crate) async fn data_key(session: &Session) -> Result<v1::DataKey> {
     let request = v1::GetDataKeyRequest::default();
     Ok(call!(session, SecretsClient, get_data_key, request).await?)
 }

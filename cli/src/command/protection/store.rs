@@ -170,7 +170,7 @@ pub struct StoreChange {
     /// time. `none` returns to the present.
     #[arg(long, value_name = "TIME", value_parser = versions::as_of, help_heading = "Protection")]
     as_of: Option<String>,
-    /// Whether it gets a backup of the cluster's state and images every day.
+    /// Whether it gets a backup of the cluster's state and images every day, and after backups of VMs.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     cluster_backups: Option<bool>,
     /// The most uploads that run at once, for a slow link or a server with few connections. 0: no limit.

@@ -174,7 +174,34 @@ fn copies(row: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Formats a duration, to the minute if it is long.
-fn duration(seconds: u32) -> String {
+/// Splits the values of `--check` into the check of all VMs, and those of single ones.
+pub(crate) fn read_checks<Map: FromIterator<(String, String)>>(
+    texts: Vec<String>,
+) -> Result<(String, Map)> {
+    let twice =
+        |vms: &str| Exit::Usage(format!("--check: a VM has only one check; give one for {vms}"));
+    let mut all = String::new();
+    let mut by_name = std::collections::BTreeMap::new();
+
+    for text in texts {
+        // The path of an HTTP check may have a `=` too.
+        match text.split_once('=').filter(|(vm, _)| !vm.contains(':')) {
+            Some((vm, check)) => {
+                if by_name
+                    .insert(vm.to_owned(), check.to_owned())
+                    .is_some_and(|other| other != check)
+                {
+                    return Err(twice(&format!("VM {vm}")).into());
+                }
+            }
+            None if all.is_empty() || all == text => all = text,
+            None => return Err(twice("all VMs").into()),
+        }
+    }
+    Ok((all, by_name.into_iter().collect()))
+}
+
+pub(crate) fn duration(seconds: u32) -> String {
     match seconds {
         0 => "0s".to_owned(),
         1..600 => when::format_seconds(seconds),
@@ -293,27 +320,7 @@ async fn set(session: &Session, options: Spec) -> Result<()> {
         );
     }
 
-    let twice = |vms: &str| {
-        anyhow::Error::from(Exit::Usage(format!(
-            "--check: a VM has only one check; give one for {vms}"
-        )))
-    };
-    for text in options.checks {
-        // The path of an HTTP check may have a `=` too.
-        match text.split_once('=').filter(|(vm, _)| !vm.contains(':')) {
-            Some((vm, check)) => {
-                if spec
-                    .checks
-                    .insert(vm.to_owned(), check.to_owned())
-                    .is_some_and(|other| other != check)
-                {
-                    return Err(twice(&format!("VM {vm}")));
-                }
-            }
-            None if spec.check.is_empty() || spec.check == text => spec.check = text,
-            None => return Err(twice("all VMs")),
-        }
-    }
+    (spec.check, spec.checks) = read_checks(options.checks)?;
 
     let project = options.project;
     let mut request = v1::SetStandbyRequest {

@@ -19,7 +19,7 @@ use crate::{
     setting::Key,
     table::Resource,
     token::TokenCommand,
-    vm::{NewVm, Origin, Vm, VmSpec},
+    vm::{NewVm, Origin, PlacementRules, Vm, VmSpec},
 };
 
 /// The longest name of a libvirt host.
@@ -147,7 +147,11 @@ pub(super) fn end_violation(draft: &Draft, until_wall_ms: Option<u64>) -> Option
 }
 
 /// Returns the requested region, or else the provider's only one. The cheapest may be on another continent.
-fn region(state: &State, provider: &Provider, wanted: Option<String>) -> Result<String, Rejected> {
+pub(crate) fn region(
+    state: &State,
+    provider: &Provider,
+    wanted: Option<String>,
+) -> Result<String, Rejected> {
     let zones = state.zones_of(provider.id).filter_map(|host| host.zone());
     let mut regions: Vec<&str> = zones.map(|zone| zone.region.as_str()).collect();
     regions.sort_unstable();
@@ -173,12 +177,21 @@ fn zones_in<'a>(
     state.zones_of(provider.id).filter(is_inside)
 }
 
+/// Returns why these rules exclude a region, as a clause.
+pub(crate) fn place_refusal(
+    state: &State,
+    provider: &Provider,
+    region: &str,
+    rules: &PlacementRules,
+) -> Option<String> {
+    let zone = zones_in(state, provider, region).next()?;
+    state.place_refusal(rules, DiskPlace::Host(zone.id), region)
+}
+
 /// Refuses a region that the rules of a VM exclude.
 fn ensure_places_allow(state: &State, provider: &Provider, region: &str) -> Result<(), Rejected> {
-    let Some(zone) = zones_in(state, provider, region).next() else { return Ok(()) };
-
     let refusal = |vm: &Arc<Vm>| {
-        let reason = state.place_refusal(&vm.spec.placement, DiskPlace::Host(zone.id), region)?;
+        let reason = place_refusal(state, provider, region, &vm.spec.placement)?;
         Some(format!(
             "the rules of VM {}/{} exclude the place: {reason}. Its disks would stay away, but every node has its user \
              data; use --ignore-places if that is allowed",

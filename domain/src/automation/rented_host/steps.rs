@@ -3,6 +3,8 @@
 //! The leader proposes [`Advance`](super::RentedHostCommand::Advance) while a step is due. The handler finds that step
 //! again, so a late or repeated proposal does no harm.
 
+use std::sync::Arc;
+
 use super::{RentedHost, Step, rent::end_violation};
 use crate::{
     Draft, Fence, Revision, State,
@@ -76,6 +78,11 @@ impl State {
             Step::Deleting => (!self.vms.contains_key(&row.vm)).then_some(Next::End),
             Step::Ended => None,
         }
+    }
+
+    /// Whether the provider is to stop the machine of a rented host.
+    pub(crate) fn is_stopping(&self, row: &RentedHost) -> bool {
+        self.vms.get(&row.vm).is_some_and(|vm| vm.desired == Desired::Killed)
     }
 
     fn machine_of(&self, row: &RentedHost) -> Machine {
@@ -233,11 +240,33 @@ impl State {
 
     /// Names data on a host that does not leave with its VMs.
     fn lasting_data_on(&self, host: &Host) -> Option<String> {
-        let replica =
-            || self.holds_replica(host.id).then(|| "it has the only replica of a VM".to_owned());
+        let replica = || {
+            let vm = self.replicated_on(host).next()?;
+            Some(format!("it has the only replica of VM {}/{}", vm.project, vm.name))
+        };
         let image = || Some(format!("it has the only copy of image {}", self.only_image_on(host)?));
         let deleted = || self.deleted_volume_on(host);
         self.only_copy_on(host).or_else(deleted).or_else(replica).or_else(image)
+    }
+
+    /// The VMs that have their replica on a host.
+    fn replicated_on(&self, host: &Host) -> impl Iterator<Item = &Arc<Vm>> {
+        self.replicas_on(host.id).filter_map(|row| self.vms.get(&row.vm))
+    }
+
+    /// Names a VM whose own host is lost, so that its replica on this one may be all that is left of it.
+    fn last_replica_on(&self, host: &Host) -> Option<String> {
+        let is_lost = |vm: &&Arc<Vm>| {
+            !vm.deleting
+                && self.host_of(vm).is_some_and(|own| !own.is_reachable())
+                && self.usable_checkpoint(vm).is_some_and(|it| it.copy.host == host.id)
+        };
+        let vm = self.replicated_on(host).find(is_lost)?;
+        Some(format!(
+            "the host of VM {}/{} is lost, so the replica here may be the last copy of its disks; start the VM from it, \
+             or delete the VM",
+            vm.project, vm.name
+        ))
     }
 
     fn deleted_volume_on(&self, host: &Host) -> Option<String> {
@@ -282,19 +311,24 @@ impl State {
             && instances.all(|instance| self.secondary_of(instance.vm).is_none())
     }
 
+    /// Explains why a host without VMs does not count as empty.
+    fn replica_message(&self, row: &RentedHost) -> Option<String> {
+        let host = self.host_in(row).filter(|host| self.instances_on(host.id).next().is_none())?;
+        let vm = self.replicated_on(host).next()?;
+        Some(format!("it has no VM, but stays for the replica of VM {}/{}", vm.project, vm.name))
+    }
+
     /// Says what a rented host waits for, or why it was returned. Empty if there is nothing to say.
     #[must_use]
     pub fn rented_host_message(&self, row: &RentedHost) -> String {
         let RentedHost { name, cause, leftovers, .. } = row;
         match row.step {
             Step::Installing => self.setup_progress(row),
-            Step::Ready
-                if self.vms.get(&row.vm).is_some_and(|vm| vm.desired == Desired::Killed) =>
-            {
+            Step::Ready if self.is_stopping(row) => {
                 "it is lost, and its VMs wait until the provider has stopped its machine".to_owned()
             }
             Step::Ready if row.off_under.is_some() => "its machine is starting again".to_owned(),
-            Step::Ready => String::new(),
+            Step::Ready => self.replica_message(row).unwrap_or_default(),
             Step::Returning => match self.return_obstacle(row) {
                 Some(obstacle) => format!("{cause}, but {obstacle}"),
                 None if *leftovers > 0 => format!(
@@ -433,7 +467,9 @@ pub(super) fn request_return(
     match row.step {
         Step::Deleting | Step::Ended => {}
         Step::Installing | Step::Ready | Step::Returning if discards_disks => {
-            if let Some(users) = state.host_in(&row).and_then(|host| state.users_of(host)) {
+            let users =
+                |host: &Arc<Host>| state.users_of(host).or_else(|| state.last_replica_on(host));
+            if let Some(users) = state.host_in(&row).and_then(users) {
                 let message = format!("host {} cannot be discarded: {users}", row.name);
                 return Err(Rejected::new(Reason::HostInUse, message));
             }

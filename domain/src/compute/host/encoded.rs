@@ -73,6 +73,8 @@ pub(super) struct Encoded {
     devices: BTreeMap<Name, Stock>,
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     comparison: Comparison,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    was_far: bool,
 }
 
 impl From<Encoded> for Host {
@@ -95,6 +97,7 @@ impl From<Encoded> for Host {
                 power: row.power,
                 devices: row.devices,
                 comparison: row.comparison,
+                was_far: row.was_far,
             }),
         };
         Host {
@@ -153,6 +156,7 @@ impl From<Host> for Encoded {
             power: machine.power,
             devices: machine.devices,
             comparison: machine.comparison,
+            was_far: machine.was_far,
             description: host.description,
         }
     }

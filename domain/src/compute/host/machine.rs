@@ -48,6 +48,9 @@ pub struct Machine {
     pub devices: BTreeMap<Name, Stock>,
     /// The comparison of its disks with the state, after a restore or recovery. Since protocol 8.
     pub comparison: Comparison,
+    /// Whether its node was far when a restore or recovery removed it. Its guests may have outlived the site. Since
+    /// protocol 8.
+    pub was_far: bool,
 }
 
 impl Machine {
@@ -69,6 +72,7 @@ impl Machine {
             bridges: before.and_then(|before| before.bridges.clone()),
             devices: before.map(|before| before.devices.clone()).unwrap_or_default(),
             comparison: before.map(|before| before.comparison.clone()).unwrap_or_default(),
+            was_far: false,
             power: before.map(|it| it.power.after_sleep(state.now_ms)).unwrap_or_default(),
         };
         machine.check_allocation(state.allocated_on(grant.host));

@@ -4,7 +4,7 @@
 //! They all have Intel CPUs, so a running guest can migrate among them. Adding a type needs a new protocol.
 
 /// Whether a type can run guests of its own at a provider of this kind. Where only a trial tells, every type can.
-pub(super) fn can_nest(kind: &str, machine_type: &str) -> bool {
+pub(crate) fn can_nest(kind: &str, machine_type: &str) -> bool {
     match kind {
         "aws" => is_nesting_at_aws(machine_type),
         "azure" => is_nesting_at_azure(machine_type),

@@ -86,8 +86,10 @@ impl State {
             if let Some(host) = draft.state().hosts.get(&id) {
                 // Discard the evidence and the fencing mode: they are from another history, and the host may have
                 // booted since.
+                let is_far = self.is_far(host.node);
                 let host = host.with_machine(|machine| {
                     (machine.fencing_evidence, machine.fencing) = (None, Fencing::None);
+                    machine.was_far |= is_far;
                 });
                 draft.put(host);
             }

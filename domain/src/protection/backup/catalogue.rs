@@ -194,7 +194,12 @@ pub(super) fn found(
         let is_new = known.is_none() && draft.state().has(Feature::StoreRecords);
         let is_foreign = is_new && is_foreign(draft.state(), &manifest);
         let cluster = draft.state().cluster.as_ref().map(|it| it.id);
-        if is_new && manifest.owner.map_or(is_foreign, |owner| Some(owner.cluster) != cluster) {
+        let is_of_other = manifest.owner.map_or(is_foreign, |owner| Some(owner.cluster) != cluster);
+
+        // This cluster was taken for lost, and its successor has made the backup.
+        let is_of_successor = draft.state().has(Feature::Recoveries)
+            && manifest.layer.revision().epoch() > draft.state().epoch;
+        if is_new && (is_of_other || is_of_successor) {
             backup_store::hold(draft, store);
         }
         match known {

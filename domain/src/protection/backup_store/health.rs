@@ -2,7 +2,7 @@
 
 use super::{BackupStore, Job, StoreUsage, versions::RENEWAL_INTERVAL_MS};
 use crate::{
-    State,
+    Feature, State,
     backup::CopyState,
     name::Name,
     time::{DAY_MS, HOUR_MS},
@@ -10,6 +10,9 @@ use crate::{
 
 /// The delay after a failed scan that a restored cluster waits for.
 const RESCAN_MS: u64 = 10_000;
+
+/// The least time between two backups of the cluster that follow backups of VMs.
+const CLUSTER_BACKUP_PAUSE_MS: u64 = 60_000;
 
 impl Job {
     /// The name in messages.
@@ -82,6 +85,12 @@ impl State {
             let interval_ms = if has_failed { HOUR_MS } else { job.interval_ms() };
             match job {
                 Job::ClusterBackup | Job::Renew if last.is_none() => true,
+                // A VM's backup is of no use without its networks. A round that never ends holds this up for an hour.
+                Job::ClusterBackup if (CLUSTER_BACKUP_PAUSE_MS..interval_ms).contains(&age_ms) => {
+                    let is_round_over =
+                        !is_in_use() && !has(CopyState::Copying) || age_ms >= HOUR_MS;
+                    !has_failed && is_round_over && self.has_backups_since(store, last_wall_ms)
+                }
                 // Damage does not go away within an hour, and each check reads much data.
                 Job::Check if has(CopyState::Damaged) => age_ms >= DAY_MS,
                 // A prune holds up backups, so it waits up to a day for a moment without any.
@@ -95,6 +104,26 @@ impl State {
         };
         let jobs = [Job::Renew, Job::ClusterBackup, Job::Scan, Job::Prune, Job::Check].into_iter();
         jobs.filter(|job| self.is_scheduled(store, *job)).filter(is_due).collect()
+    }
+
+    /// Whether this cluster has completed a VM's backup in a store since the cluster's own was written.
+    fn has_backups_since(&self, store: &BackupStore, wall_ms: u64) -> bool {
+        // Ids begin with their time, so the newest come last.
+        let newest = self.backups_at(&store.name, CopyState::Complete).next_back();
+        let taken = store
+            .records
+            .cluster_backups
+            .iter()
+            .filter(|it| !it.is_foreign)
+            .map(|it| it.taken_wall_ms);
+        let since_ms = taken.max().unwrap_or(wall_ms);
+
+        self.has(Feature::Recoveries)
+            && newest.is_some_and(|row| {
+                row.manifest.layer.revision().epoch() == self.epoch
+                    && row.manifest.taken_wall_ms > since_ms
+                    && !self.is_future(row.manifest.taken_wall_ms)
+            })
     }
 
     /// The number of backups of VMs and clusters that have this state in a store.

@@ -14,7 +14,7 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// The number of its own backups that a cluster keeps in each store.
+/// The number of its newest backups that a cluster keeps in each store, and of the days whose last one it keeps.
 pub const CLUSTER_BACKUPS_KEPT: usize = 14;
 /// The most backups of clusters that a store's row lists. An append-only store has more.
 pub const CLUSTER_BACKUPS_LISTED: usize = 64;

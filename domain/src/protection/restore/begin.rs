@@ -37,9 +37,20 @@ impl Source<'_> {
 }
 
 pub(super) fn begin(draft: &mut Draft, request: &RestoreRequest) -> Result<(), Rejected> {
+    let (row, _) = backup::find_complete(draft.state(), request.backup, request.store.clone())?;
+    begin_with(draft, request, &row.manifest)
+}
+
+/// Begins a restore whose VM and volumes are as in `manifest`. That must have the backup's disks.
+pub(crate) fn begin_with(
+    draft: &mut Draft,
+    request: &RestoreRequest,
+    manifest: &Manifest,
+) -> Result<(), Rejected> {
     let (row, store) = backup::find_complete(draft.state(), request.backup, request.store.clone())?;
-    check_limits(draft, &row.manifest.project)?;
-    let source = Source { request, manifest: &row.manifest, store };
+    check_limits(draft, &manifest.project)?;
+
+    let source = Source { request, manifest, store };
     match &request.target {
         RestoreTarget::NewVm { project, name, spec, start } => {
             new_vm::create(draft, &source, (project.clone(), name.clone()), spec, *start)

@@ -119,6 +119,11 @@ fn add_disks(
     Ok(())
 }
 
+/// Whether a VM with this spec can take the backup's disks, if it neither rents nor is rebuilt.
+pub(crate) fn fits_disks(manifest: &Manifest, spec: &VmSpec) -> bool {
+    check_spec(manifest, &VmSpec { rent: None, failover: Failover::Stay, ..spec.clone() }).is_ok()
+}
+
 /// Refuses a spec that does not fit the backup's disks.
 fn check_spec(manifest: &Manifest, spec: &VmSpec) -> Result<(), Rejected> {
     let (old, root_mib) = (&manifest.spec, manifest.root_mib());

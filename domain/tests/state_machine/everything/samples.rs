@@ -32,6 +32,7 @@ const MODELLED: &[&str] = &[
     "node.set-far",
     "node.reached-stores",
     "rented-host.",
+    "recovery.",
     "provider.trust-hosts",
     "replica.complete",
     "replica.removed",

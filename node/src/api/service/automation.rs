@@ -2,4 +2,5 @@
 
 pub(crate) mod advice;
 pub(crate) mod commitments;
+mod recoveries;
 pub(crate) mod vm_groups;

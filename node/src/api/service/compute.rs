@@ -10,7 +10,7 @@ pub(crate) mod places;
 pub(crate) mod pools;
 pub(crate) mod projects;
 pub(crate) mod providers;
-mod rented_hosts;
+pub(crate) mod rented_hosts;
 pub(crate) mod settings;
 pub(crate) mod snapshots;
 pub(crate) mod vms;

@@ -4,6 +4,7 @@
 //! disks have no data, so a backup holds only the VM's description and its image. `lab/` tests real disks.
 
 mod object_lock;
+mod recovery;
 mod stores;
 
 use std::{
@@ -79,10 +80,14 @@ impl Machine {
 
     fn start(&mut self, init: &str) {
         self.ok(init);
+        self.run_node();
+        until("the host", || self.run("host list -o json").out.contains("\"backup\""));
+    }
+
+    fn run_node(&mut self) {
         let log = std::fs::File::create(self.directory.path().join("log")).unwrap();
         let mut run = self.command("run");
         self.node = Some(run.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap());
-        until("the host", || self.run("host list -o json").out.contains("\"backup\""));
     }
 
     fn write(&self, name: &str, text: &str) {

@@ -13,6 +13,7 @@ import { ago, formatDuration } from "../../ui/time";
 import { reason, useList } from "../backups/data";
 import { Tasks } from "../backups/tasks";
 import { lastRehearsal } from "../overview/findings";
+import { FromBackups } from "./backups";
 import { Copies, Runs, countUp, seconds } from "./tables";
 
 const t = text.recovery;
@@ -34,6 +35,7 @@ export function Recovery({ names: [project] }: PageProps) {
       <>
         <Heading title={all ? t.none : TITLE} actions={all && add}>{all ? <p>{t.what} {t.needsProvider} {hasRole("admin", "cluster") && <a href="/providers">{t.openProviders}</a>}</p> : text.footer.connecting}</Heading>
         <Command line={novacron("standby list")} />
+        {hasRole("viewer", "cluster") && <FromBackups />}
       </>
     );
   }
@@ -55,6 +57,7 @@ export function Recovery({ names: [project] }: PageProps) {
         </section>
       )}
       <Command line={novacron("standby get", [standby.project])} />
+      {hasRole("viewer", "cluster") && <FromBackups />}
     </>
   );
 }

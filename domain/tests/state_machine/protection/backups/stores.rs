@@ -228,6 +228,34 @@ fn jobs_run_at_their_intervals_and_failed_ones_after_an_hour() {
 }
 
 #[test]
+fn cluster_is_backed_up_after_a_round_of_backups() {
+    let mut world = cluster();
+    let update = StoreCommand::Update {
+        store: name("vault"),
+        access: None,
+        append_only: None,
+        labels: None,
+        cluster_backups: Some(true),
+        max_uploads: None,
+        object_lock: None,
+        as_of: None,
+    };
+    store_command(&mut world, update).unwrap();
+    assert_eq!(run_jobs(&mut world, None), [Job::ClusterBackup]);
+
+    jump(&mut world, 2 * MINUTE_MS);
+    back_up(&mut world);
+    let (second, _) = begin_backup(&mut world);
+    run_hosts(&mut world);
+    assert_eq!(run_jobs(&mut world, None), [], "the round goes on");
+
+    report_upload(&mut world, second);
+    assert_eq!(run_jobs(&mut world, None), [Job::ClusterBackup]);
+    jump(&mut world, 2 * MINUTE_MS);
+    assert_eq!(run_jobs(&mut world, None), []);
+}
+
+#[test]
 fn scheduled_prune_waits_a_day_for_a_moment_without_uploads() {
     let mut world = cluster();
     begin_backup(&mut world);

@@ -45,7 +45,7 @@ fn find<'a>(view: &'a CallerView, text: &str) -> Result<&'a RentedHost, Refused>
 }
 
 /// The usual name of the image of this machine's Debian release. Its programs and its guests run on that.
-async fn default_image() -> Option<Name> {
+pub(crate) async fn default_image() -> Option<Name> {
     let release = tokio::fs::read_to_string("/etc/debian_version").await.ok()?;
     let major: u32 = release.trim().split('.').next()?.parse().ok()?;
     Name::new(&format!("debian-{major}")).ok()
