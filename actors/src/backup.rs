@@ -16,6 +16,8 @@ mod store_job;
 mod store_worker;
 mod upload;
 
+pub use catalogue::backup_revision;
+
 pub(crate) use host_jobs::HostJobs;
 pub(crate) use store_worker::{StoreWorker, has_work};
 

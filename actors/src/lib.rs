@@ -54,6 +54,7 @@ mod zones;
 
 pub use absence::{StopReason, announce_absence};
 pub use background::compute_urgently;
+pub use backup::backup_revision;
 pub use child::spawn_unprotected;
 pub use context::{
     AlertReceiver, Clouds, Connection, DiskAgents, FencingAgent, FormerGuard, LeaseRemaining,

@@ -299,33 +299,47 @@ impl DevCluster {
         Daemon::start(options, files).await
     }
 
-    /// Creates a node's simulated hosts, which are assigned round-robin. A host's name and id derive from its number,
-    /// so they survive restarts.
+    /// Creates a node's simulated hosts, which are assigned round-robin.
     fn hosts_of(&self, node: usize, links: &Arc<PeerLinks>) -> Vec<Arc<LocalHost>> {
         let numbers = (0..self.options.hosts).filter(|host| host % self.options.nodes == node);
+        numbers.map(|number| self.host(number, links)).collect()
+    }
+
+    /// A host's name and id derive from its number, so they survive restarts.
+    fn host(&self, number: usize, links: &Arc<PeerLinks>) -> Arc<LocalHost> {
         let shared = Name::new("shared").expect("the literal is a name");
-        let hosts = numbers.map(|number| {
-            let id = HostId::from_untyped_uuid(uuid::Uuid::from_u128(number as u128 + 1));
-            let name = Name::new(&format!("host-{:04}", number + 1)).expect("digits make a name");
-            let options = SimulatorOptions {
-                seed: number as u64,
-                pools: [hosts::simulated_pool(&shared)].into(),
-                connector: Some(links.clone()),
-                // The first host has foreign VMs, for trying `host foreign` and `vm adopt`.
-                has_foreign_guest: number == 0,
-                ..self.options.simulator.clone()
-            };
-            let link = u16::try_from(number + 1).ok().filter(|_| self.options.has_networks);
-            let network = link.map(|number| LocalNetwork::Simulated(hosts::simulated_link(number)));
-            let mut host = hosts::simulated_host(id, name, Capacity::default(), options, network);
-            if let (Some(host_hook), Some(host)) =
-                (&self.options.host_hook, Arc::get_mut(&mut host))
-            {
-                host_hook(host);
-            }
-            host
-        });
-        hosts.collect()
+        let id = HostId::from_untyped_uuid(uuid::Uuid::from_u128(number as u128 + 1));
+        let name = Name::new(&format!("host-{:04}", number + 1)).expect("digits make a name");
+        let options = SimulatorOptions {
+            seed: number as u64,
+            pools: [hosts::simulated_pool(&shared)].into(),
+            connector: Some(links.clone()),
+            // The first host has foreign VMs, for trying `host foreign` and `vm adopt`.
+            has_foreign_guest: number == 0,
+            ..self.options.simulator.clone()
+        };
+
+        let link = u16::try_from(number + 1).ok().filter(|_| self.options.has_networks);
+        let network = link.map(|number| LocalNetwork::Simulated(hosts::simulated_link(number)));
+        let mut host = hosts::simulated_host(id, name, Capacity::default(), options, network);
+        if let (Some(host_hook), Some(host)) = (&self.options.host_hook, Arc::get_mut(&mut host)) {
+            host_hook(host);
+        }
+        host
+    }
+
+    /// Starts one more node, with the host of this number. The caller stops it.
+    ///
+    /// # Errors
+    /// If it cannot join or start.
+    pub async fn add_node(&self, token: &str, host: usize) -> Result<Daemon> {
+        let name = Name::new(&format!("added-{host}"))?;
+        let directory = self.options.directory.join(name.as_str());
+        let member = DevNode { directory, peer: free_address()?, api: free_address()? };
+        member.join(name, token).await?;
+
+        let links = Arc::<PeerLinks>::default();
+        self.start_member(&member, vec![self.host(host, &links)], links).await
     }
 
     /// The hosts of the nodes that run.

@@ -1400,6 +1400,14 @@ var recovery = {
   noCheck: "its guest runs",
   timeline: "In the last run",
   up: "Up after",
+  fromBackups: "Recovery from backups",
+  neverRehearsed: "Nobody has rehearsed the loss of this site. A rehearsal restores copies of all VMs into private networks, and removes them again.",
+  lastRehearsal: (when, back, all, time, store) => `The last rehearsal began ${when}. It brought ${back} of ${vms(all)} back from store ${store} in ${time}.`,
+  lastRun: "The VMs of the last run",
+  onto: "Hosts",
+  ownHosts: "own",
+  vmsBack: "VMs back",
+  remarks: "Remarks",
   runs: "Rehearsals and failovers",
   noRuns: "None yet.",
   when: "When",
@@ -11607,8 +11615,60 @@ var RUN_COLUMNS = [
 ];
 var Runs = ({ runs: runs2 }) => a(Table, { name: t120.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t120.noRuns }), secondary: true });
 
-// src/pages/recovery/page.tsx
+// src/pages/recovery/backups.tsx
 var t121 = text2.recovery;
+var ICONS5 = {
+  planned: "queued",
+  running: "underway",
+  passed: "done",
+  cancelled: "stopped",
+  waiting: "queued",
+  restoring: "underway",
+  booting: "underway",
+  up: "done",
+  stopped: "stopped",
+  skipped: "stopped",
+  failed: "failed"
+};
+function countBack({ vms: vms3 = [] }) {
+  return [vms3.filter(({ state: state3 }) => state3 === "up" || state3 === "stopped").length, vms3.filter(({ state: state3 }) => state3 !== "skipped").length];
+}
+var took2 = ({ tookMs }) => tookMs && formatDuration(Number(tookMs));
+var remarks = ({ message, changes: changes2 = [] }) => message || changes2.join("; ");
+var RUN_COLUMNS2 = [
+  { id: "when", name: t121.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t121.kind, cell: ({ kind }) => kind },
+  { id: "hosts", name: t121.onto, wide: true, cell: ({ machines }) => machines?.provider ?? t121.ownHosts },
+  { id: "vms", name: t121.vmsBack, wide: true, cell: (run) => t121.of(...countBack(run)) },
+  { id: "took", name: t121.took, wide: true, cell: took2 },
+  { id: "result", name: t121.result, cell: ({ result }) => a(State, { state: ICONS5[result], word: result }) }
+];
+var VM_COLUMNS2 = [
+  { id: "name", name: text2.columns.name, sortKey: ({ project: project2, name: name2 }) => `${project2}/${name2}`, cell: ({ project: project2, name: name2 }) => `${project2}/${name2}` },
+  { id: "state", name: text2.columns.state, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3 }) => a(State, { state: ICONS5[state3], word: state3 }) },
+  { id: "age", name: t121.age, wide: true, cell: ({ ageSeconds }) => ageSeconds !== void 0 && seconds3(ageSeconds) },
+  { id: "remarks", name: t121.remarks, share: 3, wide: true, cell: (vm) => a("span", { title: remarks(vm), children: formatMessage(remarks(vm)) }) }
+];
+function verdict(last) {
+  if (!last) return t121.neverRehearsed;
+  return t121.lastRehearsal(ago(last.begunAt ?? ""), ...countBack(last), took2(last) || "", last.store);
+}
+function FromBackups() {
+  const { value } = useFetch("/v1/recoveries", { kinds: ["recovery"], minIntervalMs: 1e3, showsError: true });
+  if (!value) return null;
+  const runs2 = [...value.recoveries ?? []].reverse();
+  const rehearsal = runs2.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
+  return a("section", { children: [
+    a("h2", { children: t121.fromBackups }),
+    a("p", { children: verdict(rehearsal) }),
+    runs2[0] && a(Table, { secondary: true, name: t121.lastRun, columns: VM_COLUMNS2, rows: runs2[0].vms ?? [], id: ({ id: id2 }) => id2, order: "state", empty: null }),
+    runs2[0] && a(Table, { secondary: true, name: t121.fromBackups, columns: RUN_COLUMNS2, rows: runs2, id: ({ number: number2 }) => String(number2) }),
+    a(Command, { line: novacron("recovery rehearse", [], { store: rehearsal?.store ?? "STORE" }) })
+  ] });
+}
+
+// src/pages/recovery/page.tsx
+var t122 = text2.recovery;
 var TITLE12 = text2.pages.recovery ?? "";
 var POLL_MS10 = 5e3;
 var SILENT_MS = 45e3;
@@ -11617,17 +11677,18 @@ var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds 
 function Recovery({ names: [project2] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS10);
   const standby = all?.find((row) => row.project === project2) ?? all?.[0];
-  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t121.add });
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t122.add });
   if (!all || !standby) {
     return a($, { children: [
-      a(Heading, { title: all ? t121.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
-        t121.what,
+      a(Heading, { title: all ? t122.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
+        t122.what,
         " ",
-        t121.needsProvider,
+        t122.needsProvider,
         " ",
-        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t121.openProviders })
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t122.openProviders })
       ] }) : text2.footer.connecting }),
-      a(Command, { line: novacron("standby list") })
+      a(Command, { line: novacron("standby list") }),
+      seesCluster() && a(FromBackups, {})
     ] });
   }
   const [title3, sign2] = headline5(standby);
@@ -11637,56 +11698,57 @@ function Recovery({ names: [project2] }) {
       a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
     ] }),
     all.length > 1 && a(Tabs, { label: TITLE12, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project3 = "" }) => [project3, project3]) }),
-    a(Tasks, { label: t121.label, tasks: problems(standby) }),
+    a(Tasks, { label: t122.label, tasks: problems(standby) }),
     a(Inbound, { of: standby }),
     a(Outbound, { of: standby }),
     standby.inbound && a("section", { children: [
-      a("h2", { children: t121.runs }),
+      a("h2", { children: t122.runs }),
       a(Runs, { runs: standby.runs ?? [] })
     ] }),
-    a(Command, { line: novacron("standby get", [standby.project]) })
+    a(Command, { line: novacron("standby get", [standby.project]) }),
+    seesCluster() && a(FromBackups, {})
   ] });
 }
 function headline5(standby) {
   const { project: project2 = "", state: state3, inbound, outbound } = standby;
-  const [underway, rehearsal, source] = [t121.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const [underway, rehearsal, source] = [t122.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
   const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
   const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
   if (underway) return [underway, "underway"];
-  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t121.silent(source, formatDuration(silentMs)), "critical"];
-  if (overdue) return [t121.overdue(overdue), "warning"];
-  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t121.copied(project2, outbound?.cluster ?? ""), "done"] : [t121.idle(project2)];
-  if (!rehearsal) return [t121.unproven(project2), "warning"];
-  return [t121.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t122.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t122.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t122.copied(project2, outbound?.cluster ?? ""), "done"] : [t122.idle(project2)];
+  if (!rehearsal) return [t122.unproven(project2), "warning"];
+  return [t122.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
 }
 function summary2(standby) {
   const isStandbySite = copiesOf(standby.inbound).length > 0;
   const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
   const rehearsedAt = lastRehearsal(standby)?.begunAt;
   const parts = [
-    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t121.loss(oldest(side)),
-    t121.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
-    side?.spec.witness && standby.state !== "degraded" && t121.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
-    isStandbySite ? rehearsedAt && t121.rehearsed(ago(rehearsedAt)) : standby.outbound && t121.reportsThere(standby.outbound.cluster ?? "")
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t122.loss(oldest(side)),
+    t122.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t122.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
+    isStandbySite ? rehearsedAt && t122.rehearsed(ago(rehearsedAt)) : standby.outbound && t122.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t121.finding, state3 === "failing" && message], [t121.degraded, state3 === "degraded" && message], [t121.unreachable, outbound?.problem], [t121.rolledBack, outbound?.rolledBack]];
+  const all = [[t122.finding, state3 === "failing" && message], [t122.degraded, state3 === "degraded" && message], [t122.unreachable, outbound?.problem], [t122.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
-var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t121.cancel });
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t122.cancel });
 var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
 function Inbound({ of: of2 }) {
   const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
   if (!inbound || outbound && !copiesOf(inbound).length) return null;
-  const [title3, hasCopies] = [t121.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  const [title3, hasCopies] = [t122.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: title3 }),
       hasRole("operator") && a(ActionGroup, { children: [
-        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t121.rehearse })),
-        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t121.failOver }),
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t122.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t122.failOver }),
         !outbound && a(Delete, { of: of2 })
       ] })
     ] }),
@@ -11699,15 +11761,15 @@ function Outbound({ of: of2 }) {
   const site = outbound.cluster ?? "";
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t121.there(site) }),
+      a("h2", { children: t122.there(site) }),
       hasRole("operator") && a(ActionGroup, { children: [
-        a("button", { type: "button", onClick: () => setStandby(of2), children: t121.change }),
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t122.change }),
         a(Delete, { of: of2 }),
         a("button", { type: "button", onClick: () => confirmStandby(of2), children: text2.standbyConfirmation.verb }),
-        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t121.switchOver(site) }))
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t122.switchOver(site) }))
       ] })
     ] }),
-    a(Copies2, { name: t121.there(site), copies: copiesOf(outbound) })
+    a(Copies2, { name: t122.there(site), copies: copiesOf(outbound) })
   ] });
 }
 
@@ -11743,7 +11805,7 @@ var VolumeName = ({ volume: { name: name2, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t122 = text2.volumes;
+var t123 = text2.volumes;
 var s4 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -11769,11 +11831,11 @@ var SNAPSHOTS = [
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t122.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t123.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t122.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t123.detach })
   }
 ];
 function Disks({ vm }) {
@@ -11805,7 +11867,7 @@ function OwnDisks({ vm }) {
         of: [
           [f4.rootDisk, rootDiskMib ? mib(rootDiskMib) : f4.rootDiskHint],
           [f4.disks, disks2.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
-          [t122.place, pool ? text2.moves.pool(pool) : text2.moves.host],
+          [t123.place, pool ? text2.moves.pool(pool) : text2.moves.host],
           [f4.encrypt, encrypt && text2.vm.yes]
         ]
       }
@@ -11818,20 +11880,20 @@ function Volumes({ vm }) {
   const free = volumes2.filter((volume) => !volume.vm);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t122.title }),
-      hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t122.attach })
+      a("h2", { children: t123.title }),
+      hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t123.attach })
     ] }),
-    a(Table, { secondary: true, name: t122.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t122.noneHere }) })
+    a(Table, { secondary: true, name: t123.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t123.noneHere }) })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t123 = text.vm;
+var t124 = text.vm;
 var Guest = ({ vm: { name: name2 = "", project: project2 = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project: project2, vm: name2, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t123[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t123.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t124[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t124.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name2], { project: inProject(project2) }) })
   ] });
 };
@@ -11839,7 +11901,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t124 = text2.history;
+var t125 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -11855,27 +11917,27 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t124.kind, current: show, choices: t124.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t124.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t124.anybody }),
+      a(Choices, { name: t125.kind, current: show, choices: t125.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t125.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t125.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t124.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t125.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t125 = text2.vmNetwork;
+var t126 = text2.vmNetwork;
 var n2 = text2.networks;
 function VmNetwork({ vm }) {
   const { nics = [] } = vm.spec;
   return a("div", { class: "two", children: [
     a("div", { children: [
       nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
-      !nics.length && a("p", { class: "hint", children: t125.none }),
+      !nics.length && a("p", { class: "hint", children: t126.none }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     vm.nicAddresses && !hasGrant() && a(Access2, { vm })
@@ -11885,22 +11947,22 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const isHostNat = network === "nat" && !address2;
   return a("section", { children: [
-    a("h2", { children: t125.nic(position + 1) }),
-    address2?.restartPending && a("p", { class: "message", children: t125.restartPending }),
+    a("h2", { children: t126.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t126.restartPending }),
     a(
       Facts,
       {
         of: [
-          [n2.network, isHostNat ? t125.hostNat : network.startsWith("bridge:") ? network : a(PageLink, { to: networkPage(vm.project, network), children: network })],
+          [n2.network, isHostNat ? t126.hostNat : network.startsWith("bridge:") ? network : a(PageLink, { to: networkPage(vm.project, network), children: network })],
           [n2.ipv4, address2?.ipv4],
           [n2.ipv6, address2?.ipv6],
           [n2.prefix, address2?.prefix],
           [n2.gateway, address2?.gateway],
           [n2.mac, vm.macs?.[position]],
-          [t125.gate, vm.tunnel?.gate && a(HostName, { name: vm.tunnel.gate })],
-          [t125.tunnel, vm.tunnel && (t125.tunnelStates[vm.tunnel.status] ?? vm.tunnel.status)],
-          [t125.allowed, allowed3?.join(", ")],
-          [t125.bandwidth, bandwidthMbit && t125.mbit(bandwidthMbit)]
+          [t126.gate, vm.tunnel?.gate && a(HostName, { name: vm.tunnel.gate })],
+          [t126.tunnel, vm.tunnel && (t126.tunnelStates[vm.tunnel.status] ?? vm.tunnel.status)],
+          [t126.allowed, allowed3?.join(", ")],
+          [t126.bandwidth, bandwidthMbit && t126.mbit(bandwidthMbit)]
         ]
       }
     )
@@ -11908,7 +11970,7 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
 }
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t125.published(outer + protocol, inner + protocol);
+  return t126.published(outer + protocol, inner + protocol);
 }
 function Access2({ vm }) {
   const addresses2 = useAddresses(vm.project);
@@ -11916,14 +11978,14 @@ function Access2({ vm }) {
   const firewalls2 = useFirewalls(vm.project)?.filter(({ project: project2, spec }) => selects(project2, spec.to, vm));
   return a("div", { children: [
     a("section", { children: [
-      a("h2", { children: t125.access }),
+      a("h2", { children: t126.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t125.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t125.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t126.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t126.nothing]
           ]
         }
       )
@@ -11951,7 +12013,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t126 = text2.vm;
+var t127 = text2.vm;
 var f3 = text2.create.fields;
 var RECENT_MAX3 = 5;
 function Summary3({ vm }) {
@@ -11967,7 +12029,7 @@ function Summary3({ vm }) {
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       !hasGrant() && a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t126.what }),
+        a("h2", { children: t127.what }),
         a(
           Facts,
           {
@@ -11979,40 +12041,40 @@ function Summary3({ vm }) {
               [f3.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f3.pool, spec.pool],
               [f3.diskLimits, diskRates(vm.effectiveDiskLimits ?? spec.diskLimits)],
-              [f3.encrypt, spec.encrypt && t126.yes],
+              [f3.encrypt, spec.encrypt && t127.yes],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
-              [text2.devices.tpm, spec.tpm && t126.yes],
+              [text2.devices.tpm, spec.tpm && t127.yes],
               [text2.devices.os, spec.os === "windows" && "Windows"],
               [text2.devices.version, spec.hardwareVersion],
               [text2.devices.model, spec.cpu],
               [text2.devices.cdrom, spec.cdroms?.join(", ")],
               [text2.devices.passed, toPairs(spec.devices).join(" ")],
-              [t126.addresses, vm.addresses?.join(", ")],
-              [t126.dnsName, vm.dnsName],
+              [t127.addresses, vm.addresses?.join(", ")],
+              [t127.dnsName, vm.dnsName],
               [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t126.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t126.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t126.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t127.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t127.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t127.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t126.protected, spec.deletionProtection && t126.yes],
-              [t126.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t126.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t127.protected, spec.deletionProtection && t127.yes],
+              [t127.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t127.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t126.until, spec.until && a(Time, { at: spec.until })],
+              [t127.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t126.id, a("code", { children: vm.id })]
+              [t127.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t126.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t127.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -12036,7 +12098,7 @@ var TABS3 = [
 ];
 
 // src/pages/vm/page.tsx
-var t127 = text2.vm;
+var t128 = text2.vm;
 function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
   const named3 = useRows(vms2).find((vm2) => vm2.name === name2 && vm2.project === project2);
   const shownId = _("");
@@ -12048,7 +12110,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms2.complete ? void 0 : urlPath`/v1/projects/${project2}/vms/${name2}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t127.missing(project2)) });
+  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t128.missing(project2)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View2 = current?.view;
@@ -12056,7 +12118,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
     a(Heading, { title: name2, within, actions: hasVmMenu() && a(Actions7, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t127.on,
+        t128.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -12073,8 +12135,8 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t127.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t127.startNeeded : t127.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t128.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t128.startNeeded : t128.restartNeeded }),
     a(Tabs, { label: name2, base: urlPath`/vms/${project2}/${name2}`, tabs: parts.map(({ id: id2, name: name3 }) => [id2, name3]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
@@ -12084,7 +12146,7 @@ function Actions7({ vm }) {
     VM_ACTIONS.filter((action2) => action2 !== "delete" && isAllowed(action2) && isAvailable(action2, vm)).map((action2) => a("button", { type: "button", onClick: () => actOn(action2, vm), children: text2.vmActions.verbs[action2] }, action2)),
     hasRole("operator") && a($, { children: [
       vm.phase === "passive" && a("button", { type: "button", onClick: () => activate(vm), children: text2.activation.verb }),
-      a("button", { type: "button", onClick: () => changeVm(vm), children: t127.change }),
+      a("button", { type: "button", onClick: () => changeVm(vm), children: t128.change }),
       a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete })
     ] }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
@@ -12116,7 +12178,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t128 = text2.filters;
+var t129 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -12140,9 +12202,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t128.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
-    a("p", { children: t128.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t128.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t129.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
+    a("p", { children: t129.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t129.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name2.trim(), children: text2.form.save })
@@ -12151,7 +12213,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t128.remove(saved2.name) : t128.save;
+  const label3 = saved2 ? t129.remove(saved2.name) : t129.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -12165,7 +12227,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t128.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t129.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -12174,24 +12236,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms2.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t128.label(id2.slice(LABEL.length)) }))];
+  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t129.label(id2.slice(LABEL.length)) }))];
   const show = (columns7) => {
     lastColumns().set(columns7);
     setQuery({ columns: columns7 });
   };
   const toggle3 = (id2) => show(["name", ...options.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t128.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t129.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options.map(({ id: id2, name: name2 }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle3(id2) }),
       name2
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t128.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t129.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t128.choose, title: t128.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t129.choose, title: t129.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t129 = text2.vms;
+var t130 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -12220,12 +12282,12 @@ function Vms() {
   const ready = vms2.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms2.truncated ? t129.truncated(vms2.size) : ready && t129.count(rows.length, cached.length) }),
+      a("span", { children: vms2.truncated ? t130.truncated(vms2.size) : ready && t130.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      !hasGrant() && a("a", { href: "/vms/deleted", children: t129.deleted })
+      !hasGrant() && a("a", { href: "/vms/deleted", children: t130.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t129.filter, suggest: suggestions }),
+      a(Filter, { label: t130.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -12241,18 +12303,18 @@ function Vms() {
         selection: actsOnManyVms() ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t129.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t130.loading })
       }
     )
   ] });
 }
 var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "c", children: text2.create.title });
 function EmptyState({ filtered }) {
-  if (!filtered) return hasGrant() ? a("p", { children: t129.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
+  if (!filtered) return hasGrant() ? a("p", { children: t130.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t129.none,
+    t130.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t129.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t130.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -12274,11 +12336,11 @@ function States({ vms: vms3, filter, extras }) {
   return a(Choices, { name: text2.columns.state, choices: choices2, current, choose: (phase) => setQuery({ q: toggle2(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t129.selected(vms3.length), children: [
-    a("b", { children: t129.selected(vms3.length) }),
+  return a(ActionGroup, { class: "selected", label: t130.selected(vms3.length), children: [
+    a("b", { children: t130.selected(vms3.length) }),
     VM_ACTIONS.filter((action2) => isAllowed(action2) && vms3.some((vm) => isAvailable(action2, vm))).map((action2) => a("button", { type: "button", class: action2 === "delete" ? "danger-text" : "", onClick: () => actOnMany(action2, vms3, selector2), children: text2.vmActions.verbs[action2] }, action2)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t129.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t130.clear })
   ] });
 }
 
@@ -12293,22 +12355,22 @@ function UsagePage() {
 }
 
 // src/pages/volumes/deleted.tsx
-var t130 = text2.deletedVms;
+var t131 = text2.deletedVms;
 var TITLE14 = text2.volumes.deleted;
 var POLL_MS11 = 6e4;
 var COLUMNS28 = [
   { id: "name", name: text2.columns.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "project", name: text2.columns.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   { id: "size", name: text2.volumes.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "deleted", name: t130.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t130.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t130.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t131.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t131.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t131.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.8,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t130.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t130.purge })
+      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t131.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t131.purge })
     ] })
   }
 ];
@@ -12327,14 +12389,14 @@ function DeletedVolumes() {
 }
 
 // src/pages/volumes/page.tsx
-var t131 = text2.volumes;
+var t132 = text2.volumes;
 var c13 = text2.columns;
 var COLUMNS29 = [
   { id: "name", name: c13.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t131.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t131.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t131.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "size", name: t132.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t132.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t132.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c13.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   { id: "actions", name: text2.operations.actions, share: 2.6, cell: (volume) => hasRole("operator") && a(Actions8, { volume }) }
 ];
@@ -12348,9 +12410,9 @@ function openMenu(volume, at) {
 function Actions8({ volume }) {
   const guests = vms2.list().filter(({ project: project2 }) => project2 === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t131.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t131.attach }),
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t132.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t132.attach }),
     a("button", { type: "button", class: "small", onClick: () => changeVolume(volume), children: text2.vm.change }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t131.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t132.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
     a(MenuButton, { name: volume.name ?? "", open: (at) => openMenu(volume, at) })
   ] });
 }
@@ -12371,16 +12433,16 @@ function Volumes2() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t131.add }),
-        children: t131.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t132.add }),
+        children: t132.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t131.filter }),
+      a(Filter, { label: t132.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS29, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t131.none }) }),
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS29, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t132.none }) }),
     a(DeletedVolumes, {})
   ] });
 }
@@ -12397,11 +12459,11 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t132 = text2.search;
+var t133 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name2, address2, about = t132.page) => ({ key: address2, name: name2, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t132.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t132.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name2, address2, about = t133.page) => ({ key: address2, name: name2, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t133.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t133.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...hasRole("admin") ? ["/access/sign-on", "/audit"] : [], ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
@@ -12413,7 +12475,7 @@ function pages() {
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path15) => page3(text2.pages[path15.split("/").at(-1) ?? ""] ?? path15, path15)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t132.view), key: `view ${view.name}` }))
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t133.view), key: `view ${view.name}` }))
   ].filter(({ address: address2 }) => isGranted(address2));
 }
 function byName(part, withPages) {
@@ -12461,12 +12523,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms2.get(object), kind === "host" && hosts.get(object)];
   if (!address2 || !isGranted(address2)) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t132.within(kind, found.vm || project2), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t133.within(kind, found.vm || project2), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t132.synonyms.get(word) ?? word;
+  const id2 = t133.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -12480,7 +12542,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t133 = text2.search;
+var t134 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -12511,7 +12573,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t133.help : server ? t133.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t134.help : server ? t134.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {

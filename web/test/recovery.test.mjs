@@ -1,6 +1,9 @@
 // A project gets a standby in a second cluster, is rehearsed there, and switches over. The tests run in order.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import { program } from "../dev/cluster.mjs";
@@ -93,4 +96,19 @@ test("a single VM migrates to the other cluster", async () => {
   await novacron(muc, "vm delete wiki --now");
   await act(button(page, "Activate"), { Type: "wiki" });
   await until(ber, "/v1/projects/default/vms/wiki", ({ phase }) => phase === "stopped");
+});
+
+test("the page shows the last rehearsal from backups", async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), "novacron-store-"));
+  context.after(() => rm(directory, { recursive: true }));
+  const page = await browsers[0].visit("/recovery", { bypassCSP: true });
+  await page.getByText(/Nobody has rehearsed/).waitFor();
+
+  await writeFile(join(directory, "password"), "secret");
+  await novacron(ber, `store create nas ${directory}/store --password-file ${directory}/password`);
+  await novacron(ber, "backup create wiki --store nas");
+  await novacron(ber, "recovery rehearse --store nas");
+  await page.getByText(/It brought 1 of 1 VM back from store nas/).waitFor();
+  await row(page, "The VMs of the last run", "default/wiki").waitFor();
+  await accessible(page);
 });

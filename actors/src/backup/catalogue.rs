@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use backup_job::{Entry, Kind};
 use domain::{
-    State,
+    Feature, Revision, State,
     backup::{CopyState, Manifest},
     backup_store::{CLUSTER_BACKUPS_KEPT, CLUSTER_BACKUPS_LISTED, ClusterBackup},
     cluster::Cluster,
@@ -53,8 +53,19 @@ fn expired(times: &[u64]) -> Vec<usize> {
     expired
 }
 
+/// The revision of the state in a cluster's backup. Zero if its manifest lacks that.
+#[must_use]
+pub fn backup_revision(entry: &Entry) -> Revision {
+    let manifest: serde_json::Value = serde_json::from_str(&entry.manifest).unwrap_or_default();
+    Revision::from_u64(manifest["revision"].as_u64().unwrap_or_default())
+}
+
 /// The newest backups of all clusters.
-pub(super) fn cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<ClusterBackup> {
+pub(super) fn cluster_backups(
+    state: &State,
+    entries: &[Entry],
+    cluster: &Cluster,
+) -> Vec<ClusterBackup> {
     let backup = |entry: &Entry| {
         let (id, is_foreign) = (entry.backup.parse().ok()?, entry.name != name_in_store(cluster));
         Some(ClusterBackup {
@@ -62,6 +73,11 @@ pub(super) fn cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<Clust
             taken_wall_ms: entry.taken_wall_ms,
             is_foreign,
             state: CopyState::Complete,
+            revision: if state.has(Feature::Recoveries) {
+                backup_revision(entry)
+            } else {
+                Revision::ZERO
+            },
         })
     };
     let newest = entries.iter().rev().filter(|it| it.kind == Kind::Cluster);

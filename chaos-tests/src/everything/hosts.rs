@@ -149,7 +149,7 @@ pub(super) async fn watch(run: &Run<'_>) -> Result<()> {
         let before = std::mem::take(&mut missing);
         for (key @ (site, id), name) in expected.iter().filter(|(it, _)| !stored.contains(*it)) {
             if before.contains(key) {
-                match is_boot_test(run, site, id).await? {
+                match is_test_copy(run, site, id).await? {
                     Some(true) => drop(run.consent.borrow_mut().deleted.insert(id.clone())),
                     Some(false) => {
                         run.violation(format!(
@@ -164,14 +164,17 @@ pub(super) async fn watch(run: &Run<'_>) -> Result<()> {
     }
 }
 
-/// Whether a VM was that of a boot test, which its host knows under the original's name. `None` if the site does not
-/// respond.
-async fn is_boot_test(run: &Run<'_>, site: &str, vm: &str) -> Result<Option<bool>> {
+/// Whether a VM was that of a boot test or a rehearsal, which its host knows under the original's name. `None` if the
+/// site does not respond.
+async fn is_test_copy(run: &Run<'_>, site: &str, vm: &str) -> Result<Option<bool>> {
     let mut actor = Actor::new(run, 0);
     actor.set("site", site);
     let events = actor.send("ListEvents", json!({"object": vm})).await?.accepted();
     Ok(events.map(|events| {
         let mut changes = rows(&events).iter().flat_map(rows);
-        changes.any(|change| text(&change["name"]).starts_with("boot-test-"))
+        changes.any(|change| {
+            text(&change["name"]).starts_with("boot-test-")
+                || text(&change["project"]).starts_with("rehearsal-")
+        })
     }))
 }

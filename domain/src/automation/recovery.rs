@@ -11,6 +11,7 @@
 mod adapt;
 mod command;
 mod hosts;
+mod names;
 mod plan;
 mod rehearsal;
 mod source;
@@ -95,6 +96,8 @@ pub struct RecoveryVm {
     pub project: Name,
     /// The VM's name.
     pub name: Name,
+    /// Its name before, if a newer VM has taken that.
+    pub former_name: Option<Name>,
     /// The backup, and the time of its data in Unix milliseconds. `None` if the VM has none, or comes from its image.
     pub backup: Option<(BackupId, u64)>,
     /// In a rehearsal: its copy, once that exists.

@@ -19,6 +19,7 @@ mod decide;
 mod encoded;
 mod fencing;
 mod lease;
+mod lost_site;
 mod machine;
 mod overcommit;
 mod pending_events;

@@ -17,17 +17,24 @@ pub(super) fn read(path: &Path) -> Option<cli::Access> {
     serde_json::from_str(&cli::read_text(path).ok()?).ok()
 }
 
-/// Writes an access file with mode 0600. An existing file is renamed: it may hold the only credential of a cluster.
+/// Writes an access file with mode 0600.
 pub(super) fn write(path: &Path, access: &cli::Access) -> Result<()> {
-    if path.exists() {
-        let mut names = (1..1_000).map(|n| PathBuf::from(format!("{}.old{n}", path.display())));
-        let old = names.find(|name| !name.exists());
-        let old =
-            old.with_context(|| format!("{} exists already; move it away", path.display()))?;
-        std::fs::rename(path, &old).with_context(|| format!("cannot rename {}", path.display()))?;
-        println!("The previous {} is now {}.", path.display(), old.display());
-    }
+    set_aside(path)?;
     write_secret(path, &serde_json::to_string_pretty(access)?)
+}
+
+/// Renames an existing access file. It may hold the only credential of a cluster.
+pub(super) fn set_aside(path: &Path) -> Result<()> {
+    if !path.exists() {
+        return Ok(());
+    }
+
+    let mut names = (1..1_000).map(|n| PathBuf::from(format!("{}.old{n}", path.display())));
+    let old = names.find(|name| !name.exists());
+    let old = old.with_context(|| format!("{} exists already; move it away", path.display()))?;
+    std::fs::rename(path, &old).with_context(|| format!("cannot rename {}", path.display()))?;
+    println!("The previous {} is now {}.", path.display(), old.display());
+    Ok(())
 }
 
 /// Gives a machine that has joined a credential of its own, unless the file has one that works.

@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeSet, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
-use actors::backup_program::BackupProgram;
-use anyhow::{Context, Result, anyhow, bail};
+use actors::{backup_program::BackupProgram, backup_revision};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use backup_job::{Entry, FailureKind, Kind, Location, Output, StoreAccess, StoreSecret, Task};
 use clap::Args;
 use cli::store_secret::SecretOptions;
@@ -32,6 +32,17 @@ pub(super) struct FetchBackup {
     as_of: Option<jiff::Timestamp>,
     #[command(flatten)]
     secret: SecretOptions,
+    /// Whether to refuse a store in which the cluster has gone on twice. Scripts of earlier releases get a warning.
+    #[arg(skip)]
+    is_strict: bool,
+}
+
+/// The backup that was fetched.
+#[derive(Default, serde::Serialize, serde::Deserialize)]
+pub(super) struct Fetched {
+    pub(super) id: String,
+    /// An epoch above all that the store's backups have, if that of this one is lower.
+    pub(super) epoch: Option<u16>,
 }
 
 impl FetchBackup {
@@ -41,7 +52,7 @@ impl FetchBackup {
         backup: Option<String>,
         secret: SecretOptions,
     ) -> FetchBackup {
-        FetchBackup { url, out, backup, list: false, as_of: None, secret }
+        FetchBackup { url, out, backup, list: false, as_of: None, secret, is_strict: true }
     }
 }
 
@@ -60,7 +71,7 @@ pub(super) async fn run(options: FetchBackup) -> Result<()> {
 }
 
 /// `say` prints the progress.
-pub(super) async fn open_and_fetch(options: &FetchBackup, say: fn(&str)) -> Result<()> {
+pub(super) async fn open_and_fetch(options: &FetchBackup, say: fn(&str)) -> Result<Fetched> {
     let location: Location = options.url.parse().map_err(|why| anyhow!("the address {why}"))?;
     let secret = options.secret.read_for(&options.url, false)?;
     let secret = backup_program::merge_secret(StoreSecret::default(), secret);
@@ -90,24 +101,37 @@ async fn fetch(
     store: &StoreAccess,
     options: &FetchBackup,
     say: fn(&str),
-) -> Result<()> {
+) -> Result<Fetched> {
     let listed = program.run(store.clone(), Task::List, 0, |_, _| ()).await;
     let Output::Listed { mut backups, .. } = listed.map_err(|it| anyhow!(it.message))? else {
         bail!("novacron-backup gave an unexpected result; install this version's");
     };
+    let highest_epoch = backups.iter().map(epoch).max().unwrap_or_default();
     backups.retain(|entry| entry.kind == Kind::Cluster);
     if options.list {
         for entry in &backups {
             println!(
-                "{}  {}  {}",
+                "{}  {}  {}, epoch {}",
                 entry.backup,
                 format_time(entry.taken_wall_ms),
-                cluster_of(entry)
+                cluster_of(entry),
+                epoch(entry)
             );
         }
-        return Ok(());
+        return Ok(Fetched::default());
     }
+
     let (chosen, out) = (choose(&backups, options.backup.as_deref())?, &options.out);
+    let successor = backups
+        .iter()
+        .filter(|it| it.name == chosen.name && epoch(it) > epoch(chosen))
+        .max_by_key(|it| epoch(it));
+    if let Some(other) = successor.filter(|_| options.backup.is_none()) {
+        let text = fork_message(chosen, other);
+        ensure!(!options.is_strict, text);
+        eprintln!("warning: {text}");
+    }
+
     let taken = format_time(chosen.taken_wall_ms);
     say(&format!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, cluster_of(chosen)));
     // The state has user data, which is not encrypted.
@@ -127,7 +151,27 @@ async fn fetch(
         Ok(_) => {}
     }
     node_setup::missing_images(out)?.inspect(|text| eprintln!("warning: {text}"));
-    Ok(())
+    Ok(Fetched {
+        id: chosen.backup.clone(),
+        epoch: (highest_epoch > epoch(chosen)).then(|| highest_epoch.saturating_add(1)),
+    })
+}
+
+/// The epoch in which a backup of a cluster or a VM was made.
+fn epoch(entry: &Entry) -> u16 {
+    let of_vm = serde_json::from_str::<domain::backup::Manifest>(&entry.manifest);
+    of_vm.map_or_else(|_| backup_revision(entry), |it| it.layer.revision()).epoch()
+}
+
+fn fork_message(newest: &Entry, successor: &Entry) -> String {
+    format!(
+        "the cluster was restored before, and its original has run since. Choose with --backup ID: {} is of the restored \
+         cluster, from {}, and {} is of the original, from {}",
+        successor.backup,
+        format_time(successor.taken_wall_ms),
+        newest.backup,
+        format_time(newest.taken_wall_ms)
+    )
 }
 
 /// Returns the name of the backup's cluster, and its name in the store, which has the id.

@@ -15,14 +15,16 @@ use novacron::{
 };
 
 use super::{
-    ConfigFile,
-    fetch_backup::{self, FetchBackup},
+    ConfigFile, access_file,
+    fetch_backup::{self, FetchBackup, Fetched},
     membership, service,
     setup::{AddressSource, MachineOptions, MachineSetup},
 };
 
 /// The directory in the node's data directory that holds the cluster's backup until it is restored.
 const FETCHED: &str = "recovery";
+/// The file that says which backup that is. It stays with the node's identity.
+const CHOICE: &str = "backup.json";
 const CLUSTER_HEADING: &str = "The cluster's backup";
 
 #[derive(Subcommand)]
@@ -48,7 +50,7 @@ pub(super) struct Start {
     /// The id of the cluster's backup, from `node fetch-backup --list`. Default: the newest.
     #[arg(long, value_name = "ID", help_heading = CLUSTER_HEADING)]
     backup: Option<String>,
-    /// The epoch of the restored cluster, as for `init --restore`. Needed if that backup was restored before.
+    /// The epoch of the restored cluster, as for `init --restore`. Default: above all in the store.
     #[arg(long, value_name = "N", help_heading = CLUSTER_HEADING)]
     epoch: Option<u16>,
     #[command(flatten)]
@@ -74,6 +76,14 @@ pub(super) async fn run(verb: Verb, common: GlobalOptions) -> Result<()> {
         start.flags.store = location.to_string();
     }
 
+    if !is_address && (start.backup.is_some() || start.epoch.is_some()) {
+        return Err(cli::Exit::Usage(
+            "--backup and --epoch need the store's address, and not its name".to_owned(),
+        )
+        .into());
+    }
+    start.flags.ignore_newer_state |= start.backup.is_some();
+
     let flags = Box::new(start.flags.clone());
     let common = if is_address { common.with_access(&ensure_node(start).await?) } else { common };
     cli::run(cli::Command::Recovery(RecoveryAction::Start(flags)), common).await
@@ -96,11 +106,16 @@ async fn ensure_node(start: Start) -> Result<PathBuf> {
         setup.file.with_file_name("novacron-access.json")
     };
     if !files::is_set_up(data) {
-        let fetch = FetchBackup::new(flags.store.clone(), data.join(FETCHED), backup, secret);
+        let fetch =
+            FetchBackup::new(flags.store.clone(), data.join(FETCHED), backup.clone(), secret);
         let fetched = async {
             flags.ensure_can_restore()?;
             remove_fetched(data)?;
-            fetch_backup::open_and_fetch(&fetch, |line| eprintln!("{line}")).await
+            let fetched = fetch_backup::open_and_fetch(&fetch, |line| eprintln!("{line}")).await?;
+            membership::write_secret(
+                &data.join(FETCHED).join(CHOICE),
+                &serde_json::to_string(&fetched)?,
+            )
         };
         fetched.await.inspect_err(|_| setup.roll_back())?;
     }
@@ -108,14 +123,40 @@ async fn ensure_node(start: Start) -> Result<PathBuf> {
         restore(&setup, &access, epoch).await?;
     }
 
+    let restored = read_choice(&data.join("identity"));
+    if let Some(wanted) = backup.filter(|id| !restored.is_ok_and(|it| it.id.ends_with(id))) {
+        bail!(
+            "this machine is a node already, and not from backup {wanted}; stop it, and run `novacron node reset` first"
+        );
+    }
+
     start_node(&setup).await?;
     Ok(access)
 }
 
+fn read_choice(directory: &Path) -> Result<Fetched> {
+    let file = directory.join(CHOICE);
+    let text = cli::read_text(&file).with_context(|| format!("cannot read {}", file.display()))?;
+    Ok(serde_json::from_str(&text)?)
+}
+
 async fn restore(setup: &MachineSetup, access: &Path, epoch: Option<u16>) -> Result<()> {
     let data = &setup.config.node.data_directory;
-    let created = membership::create_cluster(setup, access, Some(&data.join(FETCHED)), epoch).await;
+    let directory = data.join(FETCHED);
+    let fetched = read_choice(&directory)
+        .context("`novacron init` has not finished on this machine; run it again")?;
+
+    // A node that was reset leaves the access file of its former cluster.
+    if !files::is_set_up(data) {
+        access_file::set_aside(access)?;
+    }
+    let created =
+        membership::create_cluster(setup, access, Some(&directory), epoch.or(fetched.epoch)).await;
     created.inspect_err(|_| setup.roll_back())?;
+    membership::write_secret(
+        &data.join("identity").join(CHOICE),
+        &serde_json::to_string(&fetched)?,
+    )?;
 
     let name = IdentityFiles::load(data)?.node.cluster_name;
     setup.set_cluster_name(&name)?;

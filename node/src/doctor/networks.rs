@@ -221,8 +221,8 @@ fn check_peers(check: &str, observed: &Observed) -> Option<Finding> {
     let names = names.collect::<Vec<_>>().join(", ");
     let found = format!("no heartbeat from {} of {count} other hosts: {names}", unreachable.len());
     let remedy = format!(
-        "open UDP port {} between the hosts in both directions, also for packets as large as the MTU; run \
-         `novacron doctor` on them too",
+        "unless those hosts are off, open UDP port {} between the hosts in both directions, also for packets as large as \
+         the MTU; run `novacron doctor` on them too",
         observed.port
     );
     Some(Finding::bad(check, found, remedy))

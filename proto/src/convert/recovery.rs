@@ -3,7 +3,7 @@
 use domain::{
     State,
     id::VmId,
-    recovery::{Checks, Machines, Progress, Recovery, RecoveryVm},
+    recovery::{Checks, Machines, Progress, Recovery, RecoveryVm, Step},
     rejected::Rejected,
 };
 
@@ -17,11 +17,14 @@ const TIMEOUT_S: u32 = 600;
 #[must_use]
 pub fn recovery(state: &State, row: &Recovery) -> v1::Recovery {
     let has_failed = row.vms.iter().any(|vm| matches!(vm.progress, Progress::Failed(_)));
-    let result = match row.took_ms {
-        None => "running",
-        Some(_) if row.is_cancelled => "cancelled",
-        Some(_) if has_failed => "failed",
-        Some(_) => "passed",
+    let hosts: Vec<_> = row.hosts.iter().filter_map(|vm| host(state, *vm)).collect();
+    let has_left_hosts =
+        row.request.is_rehearsal && hosts.iter().any(|host| host.status != "ended");
+    let result = match row.step {
+        Step::Hosts | Step::Restoring | Step::Cleaning => "running",
+        Step::Ended if row.is_cancelled => "cancelled",
+        Step::Ended if has_failed || has_left_hosts => "failed",
+        Step::Ended => "passed",
     };
 
     v1::Recovery {
@@ -33,8 +36,8 @@ pub fn recovery(state: &State, row: &Recovery) -> v1::Recovery {
         begun_at: format_time(row.begun_wall_ms),
         took_ms: row.took_ms,
         machines: row.machines.as_ref().map(|it| machines(state, row, it)),
-        hosts: row.hosts.iter().filter_map(|vm| host(state, *vm)).collect(),
-        vms: row.vms.iter().map(|it| vm(row, it)).collect(),
+        hosts,
+        vms: row.vms.iter().map(|it| vm(state, row, it)).collect(),
         notes: row.notes.clone(),
         lost_hosts: Vec::new(),
     }
@@ -78,14 +81,26 @@ fn host(state: &State, vm: VmId) -> Option<v1::RecoveryHost> {
     })
 }
 
-fn vm(row: &Recovery, vm: &RecoveryVm) -> v1::RecoveryVm {
+/// Says why a VM has no host yet, or why its restore is repeated.
+fn delay(state: &State, id: VmId) -> Option<String> {
+    let vm = state.vms.get(&id)?;
+    let operation =
+        || Some(state.operations.get(&vm.restore.as_ref()?.operation)?.message.as_str());
+    state.placement_failure(vm).or_else(operation).map(str::to_owned)
+}
+
+fn vm(state: &State, row: &Recovery, vm: &RecoveryVm) -> v1::RecoveryVm {
     let (message, up_ms) = match &vm.progress {
         Progress::Booting(_, text) | Progress::Skipped(text) | Progress::Failed(text) => {
             (text.clone(), None)
         }
         Progress::Up(at_ms) => (String::new(), Some(*at_ms)),
-        Progress::Waiting | Progress::Restoring(_) | Progress::Stopped => (String::new(), None),
+        Progress::Restoring(_) => (delay(state, vm.target()).unwrap_or_default(), None),
+        Progress::Waiting | Progress::Stopped => (String::new(), None),
     };
+    let replaced = vm.former_name.iter().map(|name| {
+format!("a newer VM has its name {name}, so it was probably deleted; it is stopped, and has no network")
+});
 
     v1::RecoveryVm {
         id: vm.id.to_string(),
@@ -97,7 +112,7 @@ fn vm(row: &Recovery, vm: &RecoveryVm) -> v1::RecoveryVm {
         age_seconds: vm.backup.map(|(_, taken)| row.begun_wall_ms.saturating_sub(taken) / 1_000),
         up_ms,
         check: text_or_empty(row.request.checks.of(&vm.name)),
-        changes: vm.changes.clone(),
+        changes: replaced.chain(vm.changes.iter().cloned()).collect(),
     }
 }
 

@@ -224,6 +224,11 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "DeleteProvider": ("DELETE", "/v1/providers/{provider}", False, True),
     "UploadImage": ("POST", "/v1/providers/{provider}:uploadImage", True, False),
     "ListOffers": ("GET", "/v1/providers/{provider}/offers", False, False),
+    "GetRecovery": ("GET", "/v1/recoveries/{number}", False, False),
+    "ListRecoveries": ("GET", "/v1/recoveries", False, False),
+    "PlanRecovery": ("POST", "/v1/recoveries:plan", True, False),
+    "StartRecovery": ("POST", "/v1/recoveries", True, True),
+    "CancelRecovery": ("POST", "/v1/recoveries/{number}:cancel", True, True),
     "EstimateMigration": ("POST", "/v1/projects/{project}/vms/{vm}:estimateMigration", True, False),
     "GetMigrationScript": ("POST", "/v1/projects/{project}/vms/{vm}:migrationScript", True, False),
     "ActivateVm": ("POST", "/v1/projects/{project}/vms/{vm}:activate", True, True),
@@ -1343,6 +1348,12 @@ class ListQueuesResponse(TypedDict, total=False):
     queues: list[Queue]
 
 
+class ListRecoveriesResponse(TypedDict, total=False):
+    recoveries: list[Recovery]
+    nextPageToken: str
+    revision: int | str
+
+
 class ListRentedHostsResponse(TypedDict, total=False):
     rentedHosts: list[RentedHost]
     nextPageToken: str
@@ -1876,6 +1887,68 @@ class ReadSnapshotResponse(TypedDict, total=False):
     data: str
     nextOffset: int | str
     sizeMib: int
+
+
+class Recovery(TypedDict, total=False):
+    number: int
+    kind: str
+    result: str
+    step: str
+    store: str
+    begunAt: str
+    tookMs: int | str | None
+    machines: RecoveryMachines | None
+    hosts: list[RecoveryHost]
+    vms: list[RecoveryVm]
+    notes: list[str]
+    lostHosts: list[str]
+
+
+class RecoveryHost(TypedDict, total=False):
+    name: str
+    status: str
+    message: str
+    addresses: list[str]
+
+
+class RecoveryMachines(TypedDict, total=False):
+    count: int
+    provider: str
+    region: str
+    machine: str
+    vcpus: int
+    memoryMib: int
+    diskMib: int
+    priceMicrosPerHour: int | str
+
+
+class RecoveryOptions(TypedDict, total=False):
+    rehearsal: bool
+    store: str
+    projects: list[str]
+    provider: str
+    region: str
+    machine: str
+    image: str
+    ignorePlaces: bool
+    check: str
+    checks: dict[str, str]
+    timeoutSeconds: int
+    withinSeconds: int
+    ignoreNewerState: bool
+
+
+class RecoveryVm(TypedDict, total=False):
+    id: str
+    project: str
+    name: str
+    state: str
+    message: str
+    backup: str
+    ageSeconds: int | str | None
+    upMs: int | str | None
+    check: str
+    changes: list[str]
 
 
 class RemoteOptions(TypedDict, total=False):
@@ -3443,6 +3516,26 @@ class Methods:
     def list_offers(self, *, provider: str, region: str | None = None, vcpus: int | None = None, memory_mib: int | None = None, freshness: Freshness | None = None) -> ListOffersResponse:
         """Lists the machine types of a provider with their prices."""
         return cast(ListOffersResponse, self.call("ListOffers", {"provider": provider, "region": region, "vcpus": vcpus, "memoryMib": memory_mib, "freshness": freshness}))
+
+    def get_recovery(self, *, number: int, freshness: Freshness | None = None) -> Recovery:
+        """Returns a recovery or a rehearsal."""
+        return cast(Recovery, self.call("GetRecovery", {"number": number, "freshness": freshness}))
+
+    def list_recoveries(self, *, page: Page | None = None, freshness: Freshness | None = None) -> Rows[Recovery]:
+        """Lists the last recoveries and rehearsals."""
+        return self.rows("ListRecoveries", "recoveries", {"page": page, "freshness": freshness})
+
+    def plan_recovery(self, *, options: RecoveryOptions | None = None) -> Recovery:
+        """Returns the VMs, the age of their data and the price of a recovery or a rehearsal. It changes nothing."""
+        return cast(Recovery, self.call("PlanRecovery", {"options": options}))
+
+    def start_recovery(self, *, mutation: Mutation | None = None, options: RecoveryOptions | None = None, site_is_off: bool | None = None, price_max_micros_per_hour: int | str | None = None) -> Outcome:
+        """Begins a recovery or a rehearsal. The outcome's object is its number."""
+        return cast(Outcome, self.call("StartRecovery", {"mutation": mutation, "options": options, "siteIsOff": site_is_off, "priceMaxMicrosPerHour": price_max_micros_per_hour}))
+
+    def cancel_recovery(self, *, mutation: Mutation | None = None, number: int) -> Outcome:
+        """Ends one early. A rehearsal removes its copies and hosts. A recovery keeps its hosts, and the restores it has begun."""
+        return cast(Outcome, self.call("CancelRecovery", {"mutation": mutation, "number": number}))
 
     def estimate_migration(self, *, project: str | None = None, vm: str, host: str | None = None, cloud: CloudOptions | None = None) -> MigrationEstimate:
         """Returns the machine and the price of a migration to or from a cloud."""

@@ -857,6 +857,11 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             operation?: string;
         };
+        CancelRecoveryRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** Format: uint32 */
+            number?: number;
+        };
         CancelStandbyRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -911,10 +916,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby, cloud migration, rotation, maintenance, shutdown or rented host. A change of a VM's instance is a change of the VM. Bills and savings have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby, cloud migration, rotation, maintenance, shutdown, rented host or recovery. A change of a VM's instance is a change of the VM. Bills and savings have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration" | "rotation" | "maintenance" | "shutdown" | "rented host";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration" | "rotation" | "maintenance" | "shutdown" | "rented host" | "recovery";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -2642,6 +2647,13 @@ export interface components {
         ListQueuesResponse: {
             queues?: components["schemas"]["Queue"][];
         };
+        ListRecoveriesResponse: {
+            nextPageToken?: string;
+            /** @description The last 8 recoveries and the last 8 rehearsals, oldest first. */
+            recoveries?: components["schemas"]["Recovery"][];
+            /** Format: uint64 */
+            revision?: string;
+        };
         ListRentedHostsResponse: {
             nextPageToken?: string;
             /** @description With the last 16 that have ended. */
@@ -3518,6 +3530,9 @@ export interface components {
         PlanMaintenanceRequest: {
             options?: components["schemas"]["MaintenanceOptions"];
         };
+        PlanRecoveryRequest: {
+            options?: components["schemas"]["RecoveryOptions"];
+        };
         PlanVmGroupRequest: {
             /** @description The name of a new or an existing group. */
             name?: string;
@@ -3990,6 +4005,149 @@ export interface components {
              * @description New user data that is not text, such as a gzip file; instead of user_data.
              */
             userDataBytes?: string;
+        };
+        /** @description A recovery or a rehearsal, and its report. */
+        Recovery: {
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            begunAt?: string;
+            /** @description Its rented hosts. */
+            hosts?: components["schemas"]["RecoveryHost"][];
+            /**
+             * @description recovery or rehearsal.
+             * @enum {string}
+             */
+            kind: "recovery" | "rehearsal";
+            /** @description In the plan of a recovery: the hosts that it confirms dead. */
+            lostHosts?: string[];
+            /** @description The machines that it rents; absent if none. */
+            machines?: components["schemas"]["RecoveryMachines"];
+            /** @description The work that it leaves to an admin. */
+            notes?: string[];
+            /**
+             * Format: uint32
+             * @description It counts the cluster's recoveries and rehearsals from 1.
+             */
+            number: number;
+            /**
+             * @description planned, running, passed, failed or cancelled. It has failed if a VM has, or a rehearsal has left a host billed.
+             * @enum {string}
+             */
+            result: "planned" | "running" | "passed" | "failed" | "cancelled";
+            /**
+             * @description hosts, restoring, cleaning or ended. cleaning: a rehearsal deletes its copies, and returns its hosts.
+             * @enum {string}
+             */
+            step: "hosts" | "restoring" | "cleaning" | "ended";
+            store: string;
+            /**
+             * Format: uint64
+             * @description The time until each VM was up or had failed; absent until then.
+             */
+            tookMs?: string;
+            /** @description By project and name. */
+            vms?: components["schemas"]["RecoveryVm"][];
+        };
+        /** @description A rented host of a recovery. */
+        RecoveryHost: {
+            /** @description The addresses of its machine, at which it serves the published ports after a recovery. */
+            addresses?: string[];
+            message?: string;
+            name?: string;
+            /** @description As in RentedHost. */
+            status?: string;
+        };
+        /** @description The machines of a recovery, which are all alike. */
+        RecoveryMachines: {
+            /** Format: uint32 */
+            count?: number;
+            /** Format: uint32 */
+            diskMib?: number;
+            /** @description If this type is sold out, a host gets another of at least its size, for up to a quarter more. */
+            machine?: string;
+            /** Format: uint32 */
+            memoryMib?: number;
+            /**
+             * Format: uint64
+             * @description The price of all, with disks and addresses, millionths of the cluster's currency per hour.
+             */
+            priceMicrosPerHour?: string;
+            /** @description Empty if the provider was deleted since. */
+            provider?: string;
+            region?: string;
+            /**
+             * Format: uint32
+             * @description These are of each machine.
+             */
+            vcpus?: number;
+        };
+        /** @description The choices for a recovery or a rehearsal. */
+        RecoveryOptions: {
+            /** @description The check of each VM that has none in `checks`: tcp:PORT, http:PORT/PATH or agent. Empty: its guest only has to run. */
+            check?: string;
+            /** @description The checks of single VMs, by name. */
+            checks?: {
+                [key: string]: string;
+            };
+            /** @description Begin although the store has a newer backup of the cluster than the one that was restored. */
+            ignoreNewerState?: boolean;
+            /** @description Rent hosts even in a place that the rules of a VM exclude. Such a VM is not restored there. */
+            ignorePlaces?: boolean;
+            /** @description An image of Debian that is mapped at the provider. Default: `debian-` and the release of the node that responds. */
+            image?: string;
+            /** @description The only machine type; empty for the one that holds the VMs at the lowest price. */
+            machine?: string;
+            /** @description Only the VMs of these projects; empty for all. */
+            projects?: string[];
+            /** @description Name or id of the provider at which hosts are rented; empty to use the cluster's hosts. */
+            provider?: string;
+            /** @description Required if the provider has several. */
+            region?: string;
+            /** @description Restore copies of all VMs into private networks, check them, and remove them again. Otherwise the VMs of lost hosts are restored under their own ids. */
+            rehearsal?: boolean;
+            /** @description The name of the store with the backups. */
+            store?: string;
+            /**
+             * Format: uint32
+             * @description The time for each VM to come up, once it has its disks; 0 for 10 minutes.
+             */
+            timeoutSeconds?: number;
+            /**
+             * Format: uint32
+             * @description The time after which it gives up; 0 for 4 hours in a rehearsal, and otherwise 2 days.
+             */
+            withinSeconds?: number;
+        };
+        /** @description A VM in a recovery. */
+        RecoveryVm: {
+            /**
+             * Format: uint64
+             * @description The age of that backup when the recovery began.
+             */
+            ageSeconds?: string;
+            /** @description The id of its backup; empty if it has none, or comes from its image. */
+            backup?: string;
+            /** @description The ways in which it differs from the VM that was lost. */
+            changes?: string[];
+            /** @description Its check; empty if its guest only has to run. */
+            check?: string;
+            id: string;
+            /** @description Why it is skipped or has failed, or what it waits for. */
+            message?: string;
+            name: string;
+            project: string;
+            /**
+             * @description waiting, restoring, booting, up, stopped, skipped or failed. stopped: it is restored, and was not running before.
+             * @enum {string}
+             */
+            state: "waiting" | "restoring" | "booting" | "up" | "stopped" | "skipped" | "failed";
+            /**
+             * Format: uint64
+             * @description The time from the beginning until it was up.
+             */
+            upMs?: string;
         };
         RefreshAdviceRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -5186,6 +5344,17 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             options?: components["schemas"]["MaintenanceOptions"];
         };
+        StartRecoveryRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            options?: components["schemas"]["RecoveryOptions"];
+            /**
+             * Format: uint64
+             * @description Refuse if the machines cost more than this, as `price_micros_per_hour` of the plan; absent for any price.
+             */
+            priceMaxMicrosPerHour?: string;
+            /** @description Required if the plan has `lost_hosts`: the caller has checked that these are off. Otherwise their VMs run twice. */
+            siteIsOff?: boolean;
+        };
         StopVmRequest: {
             /** @description Power the guest off at once, without a shutdown. Data that it has not written to disk is lost. */
             force?: boolean;
@@ -5210,7 +5379,7 @@ export interface components {
             readonly backups?: string;
             /** @description Its newest backups of clusters, oldest first. */
             readonly backupsOfClusters?: components["schemas"]["ClusterBackup"][];
-            /** @description Whether it gets a backup of the cluster every day. */
+            /** @description Whether it gets a backup of the cluster every day, and after backups of VMs. */
             clusterBackups?: boolean;
             /**
              * Format: date-time
@@ -6617,6 +6786,7 @@ export type BootTest = components['schemas']['BootTest'];
 export type Budget = components['schemas']['Budget'];
 export type BudgetChange = components['schemas']['BudgetChange'];
 export type CancelOperationRequest = components['schemas']['CancelOperationRequest'];
+export type CancelRecoveryRequest = components['schemas']['CancelRecoveryRequest'];
 export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest'];
 export type CapacityForecast = components['schemas']['CapacityForecast'];
 export type Change = components['schemas']['Change'];
@@ -6750,6 +6920,7 @@ export type ListPoolsResponse = components['schemas']['ListPoolsResponse'];
 export type ListProjectsResponse = components['schemas']['ListProjectsResponse'];
 export type ListProvidersResponse = components['schemas']['ListProvidersResponse'];
 export type ListQueuesResponse = components['schemas']['ListQueuesResponse'];
+export type ListRecoveriesResponse = components['schemas']['ListRecoveriesResponse'];
 export type ListRentedHostsResponse = components['schemas']['ListRentedHostsResponse'];
 export type ListReplicasResponse = components['schemas']['ListReplicasResponse'];
 export type ListSavingsResponse = components['schemas']['ListSavingsResponse'];
@@ -6808,6 +6979,7 @@ export type PlacementRules = components['schemas']['PlacementRules'];
 export type PlanChangesRequest = components['schemas']['PlanChangesRequest'];
 export type PlanChangesResponse = components['schemas']['PlanChangesResponse'];
 export type PlanMaintenanceRequest = components['schemas']['PlanMaintenanceRequest'];
+export type PlanRecoveryRequest = components['schemas']['PlanRecoveryRequest'];
 export type PlanVmGroupRequest = components['schemas']['PlanVmGroupRequest'];
 export type PlanVmsRequest = components['schemas']['PlanVmsRequest'];
 export type PlanVmsResponse = components['schemas']['PlanVmsResponse'];
@@ -6833,6 +7005,11 @@ export type ReadGuestFileResponse = components['schemas']['ReadGuestFileResponse
 export type ReadSnapshotResponse = components['schemas']['ReadSnapshotResponse'];
 export type RebootVmRequest = components['schemas']['RebootVmRequest'];
 export type RebuildVmRequest = components['schemas']['RebuildVmRequest'];
+export type Recovery = components['schemas']['Recovery'];
+export type RecoveryHost = components['schemas']['RecoveryHost'];
+export type RecoveryMachines = components['schemas']['RecoveryMachines'];
+export type RecoveryOptions = components['schemas']['RecoveryOptions'];
+export type RecoveryVm = components['schemas']['RecoveryVm'];
 export type RefreshAdviceRequest = components['schemas']['RefreshAdviceRequest'];
 export type RehearseStandbyRequest = components['schemas']['RehearseStandbyRequest'];
 export type RemoteOptions = components['schemas']['RemoteOptions'];
@@ -6905,6 +7082,7 @@ export type StandbySide = components['schemas']['StandbySide'];
 export type StandbySpec = components['schemas']['StandbySpec'];
 export type StartClusterRequest = components['schemas']['StartClusterRequest'];
 export type StartMaintenanceRequest = components['schemas']['StartMaintenanceRequest'];
+export type StartRecoveryRequest = components['schemas']['StartRecoveryRequest'];
 export type StopVmRequest = components['schemas']['StopVmRequest'];
 export type Store = components['schemas']['Store'];
 export type StoreJobResult = components['schemas']['StoreJobResult'];

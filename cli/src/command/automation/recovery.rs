@@ -119,6 +119,9 @@ pub struct StartFlags {
     /// The file with the key that `secret init` printed, or `-` for standard input.
     #[arg(long, value_name = "FILE")]
     recovery_key: Option<PathBuf>,
+    /// Go on although the store has a later backup of the cluster, or backups of a drill. --backup implies this.
+    #[arg(long)]
+    pub ignore_newer_state: bool,
     #[command(flatten)]
     flags: Flags,
 }
@@ -181,6 +184,7 @@ impl Flags {
             checks,
             timeout_seconds: self.check_timeout.unwrap_or_default(),
             within_seconds: self.within.unwrap_or_default(),
+            ignore_newer_state: false,
         })
     }
 }
@@ -231,12 +235,21 @@ async fn begin(
     store: &str,
     start: Option<&StartFlags>,
 ) -> Result<()> {
-    let options = flags.options(store, start.is_none())?;
+    let mut options = flags.options(store, start.is_none())?;
+    options.ignore_newer_state = start.is_some_and(|it| it.ignore_newer_state);
     let is_dry_run = flags.dry_run;
 
     // The command was interrupted, and is repeated.
-    let is_same =
-        |row: &v1::Recovery| !is_dry_run && (row.kind == "rehearsal") == options.rehearsal;
+    let is_same = |row: &v1::Recovery| {
+        let has_projects = row
+            .vms
+            .iter()
+            .all(|vm| options.projects.is_empty() || options.projects.contains(&vm.project));
+        !is_dry_run
+            && (row.kind == "rehearsal") == options.rehearsal
+            && row.store == store
+            && has_projects
+    };
     if let Some(row) = running(session).await?.filter(is_same) {
         session.hint(&format!(
             "{} {} is running already, with the options that it began with",
@@ -250,10 +263,13 @@ async fn begin(
     let has_work = plan.vms.iter().any(|vm| vm.state == "waiting") || !plan.lost_hosts.is_empty();
     if !has_work {
         report::show_plan(session, &plan, true)?;
-        session.hint(match options.rehearsal {
-            true => "No VM has a backup to rehearse with.",
-            false => "No VM is left that a backup can bring back. `novacron recovery list` shows earlier runs.",
-        });
+        ensure!(
+            !options.rehearsal,
+            "no VM has a backup in store {store}, so nothing was rehearsed"
+        );
+        if plan.vms.iter().all(|vm| vm.state != "failed") {
+            session.hint("No VM is left that a backup can bring back. `novacron recovery list` shows earlier runs.");
+        }
         return ensure_none_failed(&plan);
     }
 

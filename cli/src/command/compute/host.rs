@@ -149,6 +149,10 @@ pub enum HostVerb {
         /// no VMs and no volumes.
         #[arg(long)]
         discard_disks: bool,
+        /// Only check that it would be accepted, and show what it would delete. `host drain --dry-run` shows where its VMs
+        /// would go.
+        #[arg(long)]
+        dry_run: bool,
     },
     /// Change the end of a rented host, or cancel its return.
     Keep {
@@ -290,8 +294,8 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Wake { name, test } => power::wake(session, &name, test).await,
         HostVerb::Rent(flags) => Box::pin(rented::rent(session, *flags)).await,
         HostVerb::Rentals => rented::show_all(session).await,
-        HostVerb::Return { name, discard_disks } => {
-            Box::pin(rented::give_back(session, name, discard_disks)).await
+        HostVerb::Return { name, discard_disks, dry_run } => {
+            Box::pin(rented::give_back(session, name, discard_disks, dry_run)).await
         }
         HostVerb::Keep { name, until } => rented::keep(session, name, until).await,
         HostVerb::Label(flags) => label::run(session, flags).await,

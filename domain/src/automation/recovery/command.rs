@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Recovery, Step, hosts, rehearsal, steps};
+use super::{Recovery, Step, hosts, names, rehearsal, steps};
 use crate::{
     Draft, Feature, State,
     health_check::HealthCheck,
@@ -34,6 +34,8 @@ pub struct RecoveryRequest {
     pub projects: Vec<Name>,
     /// Where it rents hosts. `None`: it uses those that the cluster has.
     pub cloud: Option<Cloud>,
+    /// Whether it may begin although the store has a newer backup of the cluster than this state is from.
+    pub ignores_newer_state: bool,
     /// When a VM counts as up.
     pub checks: Checks,
     /// The time after which it gives up, seconds.
@@ -180,6 +182,7 @@ fn begin(draft: &mut Draft, new: &NewRecovery) -> Result<(), Rejected> {
         rehearsal::create_projects(draft, &mut row)?;
     } else {
         confirm_site_off(draft)?;
+        draft.step(|draft| names::apply(draft, &row));
     }
     hosts::rent(draft, &mut row, &new.hosts)?;
 

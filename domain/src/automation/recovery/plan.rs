@@ -6,32 +6,24 @@ use super::{
     Progress, Recovery, RecoveryRequest, RecoveryVm, Step,
     adapt::Destination,
     hosts::{self, Need},
-    source::{Source, is_newer_than_state, missing_disks},
+    names,
+    source::{
+        Source, is_newer_than_state, missing_disks, missing_network, newer_elsewhere,
+        newest_backup, on_far_host, running_copy,
+    },
 };
 use crate::{
     Revision, State,
     backup::{Backup, CopyState, EXEMPT_LABEL},
-    backup_store,
-    host::{Evidence, Host},
+    backup_store::{self, BackupStore},
     id::VmId,
     label, limit,
     name::Name,
     rejected::{Reason, Rejected},
+    rented_host,
     restore::Mode,
     vm::{Desired, Vm, VmSpec},
 };
-
-/// Whether a host was at the site from whose state this one was restored, and has not been back.
-fn was_at_lost_site(state: &State, host: &Host) -> bool {
-    host.machine().is_some_and(|machine| !machine.was_far)
-        && host.fence.epoch() < state.epoch
-        && !host.is_guest_state_known()
-}
-
-/// A host that an agent has powered off may be back soon, with newer disks than the backups.
-fn is_dead(host: &Host) -> bool {
-    host.fencing_evidence() == Some(Evidence::Person)
-}
 
 /// Whether an earlier recovery has begun the VM's restore, and that has not finished.
 pub(super) fn is_half_restored(state: &State, vm: &Vm) -> bool {
@@ -40,19 +32,19 @@ pub(super) fn is_half_restored(state: &State, vm: &Vm) -> bool {
     backup.is_some_and(|it| it.manifest.vm == vm.id) && !is_lost(state, vm)
 }
 
-/// Whether a VM's host is confirmed dead, or has not been back since the cluster was restored.
 fn is_lost(state: &State, vm: &Vm) -> bool {
-    let is_gone = |host: &Host| is_dead(host) || host.fence.epoch() < state.epoch;
-    state.host_of(vm).is_some_and(|host| host.machine().is_some() && is_gone(host))
+    state.host_of(vm).is_some_and(|host| !host.is_guest_state_known())
 }
 
 /// Returns why a lost VM must not be restored.
 pub(super) fn obstacle(state: &State, vm: &Vm) -> Option<Progress> {
     let instances = [state.instance_of(vm.id), state.secondary_of(vm.id)].into_iter().flatten();
     let mut hosts = instances.filter_map(|instance| state.hosts.get(&instance.host));
-    if let Some(host) = hosts.find(|host| !is_dead(host) && !was_at_lost_site(state, host)) {
+    if let Some(host) =
+        hosts.find(|host| !host.is_confirmed_dead() && !state.was_at_lost_site(host))
+    {
         return Some(Progress::Failed(format!(
-            "its guest may run on host {0}, which is not known to be off; let that host join again, or power it off, run \
+            "its guest may run on host {0}, which is not known to be off; bring that host back, or power it off, run \
              `novacron host confirm-dead {0}`, and recover again",
             host.name
         )));
@@ -119,17 +111,16 @@ impl<'a> Planner<'a> {
             }
         }
 
+        names::plan(state, &mut planner.vms);
         planner.vms.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
         planner
     }
 
     fn newest_backup(&self, vm: VmId) -> Option<&'a Backup> {
-        let store = &self.request.store;
-        let mut rows = self.state.backups_of(vm).rev().map(|row| &**row);
-        rows.find(|row| row.copies.get(store) == Some(&CopyState::Complete))
+        newest_backup(self.state, &self.request.store, vm)
     }
 
-    /// The newest backup of each VM that was created after the cluster's backup.
+    /// The newest backup of each VM that was created or undeleted after the cluster's backup.
     fn backups_of_unknown_vms(&self) -> impl Iterator<Item = &'a Backup> + use<'a> {
         let state = self.state;
         let recoveries = state.recoveries.values().filter(|row| !row.request.is_rehearsal);
@@ -137,9 +128,17 @@ impl<'a> Planner<'a> {
         let back = back.filter(|vm| matches!(vm.progress, Progress::Up(_) | Progress::Stopped));
         let back: BTreeSet<_> = back.map(|vm| vm.id).collect();
 
-        // One that an earlier recovery has brought back was deleted since.
+        // One that an earlier recovery has brought back, or that this state has known, was deleted since.
+        let was_known = |vm: &VmId| {
+            let mut layers = state.backups_of(*vm).map(|row| row.manifest.layer.revision());
+            state.restored_at().is_some() && layers.any(|it| !state.is_outside_history(it))
+        };
         let is_unknown = |vm: &VmId| {
-            !state.vms.contains_key(vm) && !state.deleted_vms.contains_key(vm) && !back.contains(vm)
+            let is_deleted_since = state
+                .deleted_vms
+                .get(vm)
+                .map_or_else(|| was_known(vm), |row| row.deleted.epoch() == state.epoch);
+            !state.vms.contains_key(vm) && !is_deleted_since && !back.contains(vm)
         };
         let rows = state.backups_at(&self.request.store, CopyState::Complete);
         let vms: BTreeSet<_> = rows.map(|row| row.manifest.vm).filter(is_unknown).collect();
@@ -200,18 +199,17 @@ impl<'a> Planner<'a> {
 
     fn add_unknown(&mut self, backup: &Backup) {
         let manifest = &backup.manifest;
-        let has_returned = |host: &Arc<Host>| {
-            host.is_reachable()
-                && host.machine().is_some_and(|it| it.comparison.known_until != Revision::ZERO)
-        };
-
-        let reason = if backup.is_foreign {
+        let assign = format!("`novacron store assign {} {}`", self.request.store, manifest.project);
+        let reason = if self.state.is_backup_of_twin(backup) {
             format!(
-                "its project is newer than the cluster's backup; run `novacron project create {0}` and `novacron store \
-                 assign {1} {0}`, and recover again",
-                manifest.project, self.request.store
+                "it is from another run of this cluster; if that has the data that you want, run {assign}, and recover again"
             )
-        } else if self.state.hosts.values().any(has_returned) {
+        } else if backup.is_foreign {
+            format!(
+                "its project is newer than the cluster's backup; run `novacron project create {}` and {assign}, and recover again",
+                manifest.project
+            )
+        } else if self.state.has_returned_host() {
             "it is newer than the cluster's backup, and may be on a host that is back; see `novacron orphan list`, or run \
              `novacron backup restore`"
                 .to_owned()
@@ -228,10 +226,20 @@ impl<'a> Planner<'a> {
         let mut entry = entry(manifest.vm, &manifest.project, &manifest.name, &manifest.spec);
         entry.backup = Some((manifest.id, manifest.taken_wall_ms));
 
-        if let Some(reason) = hosts::place_refusal(self.state, self.request, &manifest.spec) {
+        let refusal = on_far_host(self.state, backup)
+            .filter(|_| !self.request.is_rehearsal)
+            .or_else(|| hosts::place_refusal(self.state, self.request, &manifest.spec));
+        if let Some(copy) =
+            running_copy(self.state, &manifest).filter(|_| !self.request.is_rehearsal)
+        {
+            let reason =
+                format!("its restored copy {} runs; to recover it too, stop that one", copy.name);
+            entry.progress = Progress::Skipped(reason);
+        } else if let Some(reason) = refusal.or_else(|| missing_network(self.state, &manifest)) {
             entry.progress = Progress::Failed(reason);
         } else {
             entry.changes = missing_disks(self.state, &manifest);
+            entry.changes.extend(newer_elsewhere(self.state, &manifest));
             entry.changes.extend(self.destination.adapt(&mut manifest));
             self.needs.push(Need::of_backup(&manifest));
         }
@@ -244,6 +252,7 @@ fn entry(id: VmId, project: &Name, name: &Name, spec: &VmSpec) -> RecoveryVm {
         id,
         project: project.clone(),
         name: name.clone(),
+        former_name: None,
         backup: None,
         copy: None,
         priority: spec.failover_priority,
@@ -254,18 +263,26 @@ fn entry(id: VmId, project: &Name, name: &Name, spec: &VmSpec) -> RecoveryVm {
 }
 
 impl State {
-    /// The hosts that a recovery would confirm dead.
-    pub fn hosts_of_lost_site(&self) -> impl Iterator<Item = &Arc<Host>> {
-        self.hosts.values().filter(|host| was_at_lost_site(self, host) && !is_dead(host))
-    }
-
     /// Returns the row with which a recovery would begin now.
     ///
     /// # Errors
     /// If it cannot begin, or no machines can hold its VMs.
     pub fn plan_recovery(&self, request: Arc<RecoveryRequest>) -> Result<Recovery, Rejected> {
         request.validate(self)?;
-        self.ensure_scanned(backup_store::find(self, &request.store)?)?;
+        let store = backup_store::find(self, &request.store)?;
+        self.ensure_scanned(store)?;
+        if !request.is_rehearsal && !request.ignores_newer_state {
+            self.ensure_newest_state(store)?;
+        }
+        if request.is_rehearsal && !self.backup_stores.values().any(|it| it.cluster_backups) {
+            let message = format!(
+                "no store gets backups of the cluster, so a recovery could not begin; run `novacron store update {} \
+                 --cluster-backups=true`",
+                store.name
+            );
+            return Err(Rejected::new(Reason::BackupState, message));
+        }
+
         if let Some(row) = self.current_recovery() {
             let message = format!(
                 "recovery {} is running; follow it with `novacron recovery report`, or cancel it",
@@ -274,11 +291,21 @@ impl State {
             return Err(Rejected::new(Reason::ClusterBusy, message));
         }
 
+        // Their room is not counted yet, so it would be rented twice.
+        let mut rented = self.rented_hosts.values().filter(|_| request.cloud.is_some());
+        if let Some(host) = rented.find(|host| host.step == rented_host::Step::Installing) {
+            let message = format!(
+                "host {} is being installed; wait until `novacron host rentals` shows it as ready",
+                host.name
+            );
+            return Err(Rejected::new(Reason::ClusterBusy, message));
+        }
+
         // The number of hosts changes a VM's rules, but not its needs.
         let first = Planner::of(self, &request, 0);
         let machines = hosts::choose(self, &request, &first.destination, first.needs)?;
         let vms = Planner::of(self, &request, machines.as_ref().map_or(0, |it| it.count)).vms;
-        check_vms(&request, &vms)?;
+        check_vms(self, &request, &vms)?;
 
         Ok(Recovery {
             number: self.recoveries.keys().next_back().map_or(1, |last| last + 1),
@@ -298,8 +325,46 @@ impl State {
         })
     }
 
+    /// Refuses a state that may not be the one to go on with, such as that of a drill.
+    fn ensure_newest_state(&self, store: &BackupStore) -> Result<(), Rejected> {
+        let Some(restored_at) = self.restored_at().filter(|_| !self.has_returned_host()) else {
+            return Ok(());
+        };
+
+        let own = store.records.cluster_backups.iter();
+        let mut own = own.filter(|it| !it.is_foreign && it.state == CopyState::Complete);
+        let is_later = |it: Revision| it > restored_at && it.epoch() != self.epoch;
+        let mut backups = self.backups_at(&store.name, CopyState::Complete);
+        let found = if backups.any(|row| self.is_backup_of_twin(row)) {
+            "backups from two runs of this cluster, as after a drill or when a lost site wakes up"
+                .to_owned()
+        } else if let Some(later) = own.rfind(|it| is_later(it.revision)) {
+            format!("a later backup of the cluster, {}", later.id)
+        } else {
+            return Ok(());
+        };
+
+        let message = format!(
+            "store {} has {found}. This state is from epoch {}; to go on with it, add --ignore-newer-state. Otherwise stop \
+             the node, run `novacron node reset`, and recover with a --backup from `novacron node fetch-backup --list`",
+            store.name,
+            restored_at.epoch()
+        );
+        Err(Rejected::new(Reason::PlanStale, message))
+    }
+
     fn recovery_notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
+
+        if self.hosts_of_lost_site().next().is_some() {
+            notes.push("VMs that were deleted after the cluster's backup come back too".to_owned());
+
+            let far =
+                self.hosts.values().filter(|host| host.machine().is_some_and(|it| it.was_far));
+            notes.extend(far.filter(|host| !host.is_confirmed_dead()).map(|host| {
+                format!("the far host {} outlives the site; a VM that has moved there since its last backup runs twice", host.name)
+            }));
+        }
 
         for store in self.backup_stores.values().filter(|it| self.is_store_on_hold(it)) {
             let name = &store.name;
@@ -332,7 +397,7 @@ impl State {
     }
 }
 
-fn check_vms(request: &RecoveryRequest, vms: &[RecoveryVm]) -> Result<(), Rejected> {
+fn check_vms(state: &State, request: &RecoveryRequest, vms: &[RecoveryVm]) -> Result<(), Rejected> {
     let max = limit::RECOVERY_VMS_MAX;
     if vms.len() > max {
         let message = format!(
@@ -342,9 +407,13 @@ fn check_vms(request: &RecoveryRequest, vms: &[RecoveryVm]) -> Result<(), Reject
         return Err(Rejected::new(Reason::TooLarge, message));
     }
 
-    // A misspelt name would leave its VM unchecked.
+    // A misspelt name would leave its VM unchecked. A repeated recovery has checks for VMs that are back already.
+    let is_known = |name: &Name| {
+        vms.iter().any(|vm| vm.name == *name)
+            || !request.is_rehearsal && state.vms.values().any(|vm| vm.name == *name)
+    };
     let mut checked = request.checks.by_name.keys();
-    match checked.find(|name| request.is_rehearsal && vms.iter().all(|vm| vm.name != **name)) {
+    match checked.find(|name| !is_known(name)) {
         Some(name) => Err(Rejected::new(
             Reason::NotFound,
             format!("a check is for VM {name}, which does not take part"),

@@ -1,14 +1,14 @@
 //! The steps of a recovery after its beginning.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
 use newtype_uuid::GenericUuid;
 
 use super::{
     Progress, Recovery, RecoveryVm, Step,
     adapt::Destination,
-    plan, rehearsal,
-    source::{Source, missing_disks},
+    names, plan, rehearsal,
+    source::{Source, lost_identity, missing_disks},
 };
 use crate::{
     Draft, State,
@@ -291,7 +291,14 @@ fn begin_restore(
     }
 
     let (found, _) = find_complete(state, backup, Some(row.request.store.clone()))?;
-    let Source { mut manifest, starts } = Source::of(state, &found);
+    let Source { mut manifest, mut starts } = Source::of(state, &found);
+    if entry.former_name.is_some() {
+        manifest.name = entry.name.clone();
+        manifest.spec = Arc::new(names::disconnected(&manifest.spec));
+        manifest.addresses.clear();
+        starts = false;
+    }
+
     let mut destination = Destination::of(state, &row.request);
     if row.request.is_rehearsal {
         destination.coming = row.hosts.len();
@@ -314,7 +321,8 @@ fn begin_restore(
                 network::vm_deleted(draft, entry.id);
             }
             request.target = target(&manifest.project, &manifest, starts);
-            entry.name = restore::begin_under_own_id(draft, request, manifest)?;
+            entry.name = restore::begin_under_own_id(draft, request, manifest.clone())?;
+            entry.changes.extend(lost_identity(draft.state(), &manifest));
         }
     }
     Ok(())

@@ -113,10 +113,7 @@ impl State {
 
 /// Makes all hosts list their disks. `saved` is the state from which the cluster continues.
 pub(crate) fn begin_comparison(draft: &mut Draft, saved: &State) {
-    // A restored node's id takes the index after the backup. In the lost log, another entry had that index.
-    let has_joined =
-        draft.state().nodes.contains_key(&saved.index) && !saved.nodes.contains_key(&saved.index);
-    let known_until = Revision::new(saved.epoch, saved.index - u64::from(has_joined));
+    let known_until = draft.state().last_entry_of(saved);
 
     let mut has_begun = false;
     for id in saved.hosts.keys().copied() {

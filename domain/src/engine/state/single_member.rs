@@ -3,7 +3,7 @@
 
 use super::State;
 use crate::{
-    Draft, Feature,
+    Draft, Feature, Revision,
     credential::{self, Credential},
     deleted_vm, disk,
     host::{self, Capability, Fencing},
@@ -106,6 +106,36 @@ impl State {
         }
         reconcile(&mut draft);
         crate::audit::begin_branch(self, draft.finish().0, wall_ms)
+    }
+
+    /// The last entry in the state from which this one was just made.
+    pub(crate) fn last_entry_of(&self, saved: &State) -> Revision {
+        // A restored node's id takes the index after the backup. In the lost log, another entry had that index.
+        let has_joined =
+            self.nodes.contains_key(&saved.index) && !saved.nodes.contains_key(&saved.index);
+        Revision::new(saved.epoch, saved.index - u64::from(has_joined))
+    }
+
+    /// The last entry of each earlier epoch from which this state descends, oldest first. Protocol 7 did not record them.
+    pub(crate) fn forks(&self) -> impl Iterator<Item = Revision> {
+        self.audit_branches.values().map(|branch| branch.forked_at)
+    }
+
+    /// The last entry of the state from which this one was restored.
+    pub(crate) fn restored_at(&self) -> Option<Revision> {
+        Some(self.audit_branches.get(&self.epoch)?.forked_at)
+    }
+
+    /// Whether another run of this cluster has made an entry: an ancestor after its fork, or one that is no ancestor.
+    pub(crate) fn is_outside_history(&self, entry: Revision) -> bool {
+        let epoch = entry.epoch();
+        match self.forks().find(|fork| fork.epoch() == epoch) {
+            Some(fork) => fork < entry,
+            None => {
+                epoch != self.epoch
+                    && epoch > self.forks().next().map_or(self.epoch, Revision::epoch)
+            }
+        }
     }
 }
 

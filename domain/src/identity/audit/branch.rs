@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Chain, Head, Line, Predecessor, Record, difference};
 use crate::{
-    Feature, State,
+    Feature, Revision, State,
     event::Change,
     id::{Digest, NodeId},
     table::Row,
@@ -41,6 +41,8 @@ impl fmt::Display for BranchId {
 #[serde(deny_unknown_fields)]
 pub struct Branch {
     id: BranchId,
+    /// The last entry that it shares with the previous history.
+    pub(crate) forked_at: Revision,
     /// Nodes with this id or a higher one have joined since. The survivor of a recovery keeps its chain of accesses.
     first_node: NodeId,
     /// The end of the previous chain of changes.
@@ -86,6 +88,7 @@ pub(crate) fn begin_branch(saved: &State, mut state: State, wall_ms: u64) -> Sta
 
     let branch = Branch {
         id,
+        forked_at: state.last_entry_of(saved),
         first_node: if is_recovery { saved.index + 1 } else { node.id },
         former_head: saved.audit_head,
         first_line: line.text,

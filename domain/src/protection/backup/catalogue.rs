@@ -192,14 +192,12 @@ pub(super) fn found(
             |row: &Backup| row.copies.get(store).is_some_and(|it| *it != CopyState::Missing);
         let known = draft.state().backups.get(&manifest.id).cloned();
         let is_new = known.is_none() && draft.state().has(Feature::StoreRecords);
-        let is_foreign = is_new && is_foreign(draft.state(), &manifest);
+        let is_of_twin = is_new && is_of_twin(draft.state(), store, &manifest);
+        let is_foreign = is_of_twin || is_new && is_foreign(draft.state(), &manifest);
         let cluster = draft.state().cluster.as_ref().map(|it| it.id);
-        let is_of_other = manifest.owner.map_or(is_foreign, |owner| Some(owner.cluster) != cluster);
-
-        // This cluster was taken for lost, and its successor has made the backup.
-        let is_of_successor = draft.state().has(Feature::Recoveries)
-            && manifest.layer.revision().epoch() > draft.state().epoch;
-        if is_new && (is_of_other || is_of_successor) {
+        if is_of_twin
+            || is_new && manifest.owner.map_or(is_foreign, |owner| Some(owner.cluster) != cluster)
+        {
             backup_store::hold(draft, store);
         }
         match known {
@@ -224,6 +222,33 @@ pub(super) fn found(
         }
     }
     Ok(())
+}
+
+/// Whether a new backup is from another run of this cluster: a drill, a successor, or a lost site that has woken up.
+fn is_of_twin(state: &State, store: &Name, manifest: &Manifest) -> bool {
+    let taken = manifest.layer.revision();
+    let is_own =
+        manifest.owner.map(|owner| owner.cluster) == state.cluster.as_ref().map(|it| it.id);
+    if !state.has(Feature::Recoveries) || !is_own || !state.is_outside_history(taken) {
+        return false;
+    }
+
+    // An ancestor's backups are just newer than this state, until the store is scanned and the lost site confirmed dead.
+    let epoch = taken.epoch();
+    let is_of_ancestor = state.forks().any(|fork| fork.epoch() == epoch);
+    let is_unscanned =
+        state.backup_stores.get(store).is_none_or(|it| it.records.scanned_epoch <= epoch);
+    let may_still_run =
+        state.may_be_drill() && state.restored_at().map(Revision::epoch) == Some(epoch);
+    !(is_of_ancestor && (is_unscanned || may_still_run))
+}
+
+impl State {
+    /// Whether a backup is foreign because it is from another run of this cluster.
+    pub(crate) fn is_backup_of_twin(&self, row: &Backup) -> bool {
+        let owner = row.manifest.owner;
+        row.is_foreign && owner.is_some() && owner == Owner::of(self, &row.manifest.project)
+    }
 }
 
 /// A manifest of protocol 6 names no owner. It is the project's if the project has or had the VM.

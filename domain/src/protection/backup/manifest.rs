@@ -14,7 +14,7 @@ use crate::{
     id::{BackupId, ClusterId, VmId, VolumeId},
     image::{self, FileKind, Image},
     name::Name,
-    vm::{DiskLimits, Mac, Vm, VmSpec},
+    vm::{Desired, DiskLimits, Mac, Vm, VmSpec},
     volume::Volume,
     weekly::Schedule,
 };
@@ -73,6 +73,12 @@ pub struct Manifest {
     /// The external address that led to the VM. A restore names it, but does not attach it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_address: Option<Name>,
+    /// Whether the guest was meant to run. This and the next field exist since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub was_on: Option<bool>,
+    /// The VM's host, if that was far. It outlives the site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub far_host: Option<Name>,
 }
 
 /// Identifies a project. Its name does not, since other clusters and later projects can have it too.
@@ -158,6 +164,11 @@ impl Manifest {
             owner: Owner::of(state, &vm.project),
             schedule: crate::hooks::running_times(vm),
             external_address: state.external_address_of(vm.id).map(|it| it.name.clone()),
+            was_on: Some(matches!(vm.desired, Desired::Running | Desired::Paused)),
+            far_host: state
+                .host_of(vm)
+                .filter(|host| state.far_of(host).is_some())
+                .map(|host| host.name.clone()),
         };
         manifest.for_protocol_of(state)
     }
@@ -167,6 +178,10 @@ impl Manifest {
     pub fn for_protocol_of(mut self, state: &State) -> Manifest {
         if !state.has(Feature::RateLimits) && !self.spec.disk_limits.is_unlimited() {
             Arc::make_mut(&mut self.spec).disk_limits = DiskLimits::default();
+        }
+
+        if !state.has(Feature::Recoveries) {
+            (self.was_on, self.far_host) = (None, None);
         }
 
         if state.has(Feature::GuestIdentity) { self } else { self.as_in_protocol_6() }
@@ -188,6 +203,8 @@ impl Manifest {
             owner: None,
             schedule: None,
             external_address: None,
+            was_on: None,
+            far_host: None,
             ..self.clone()
         }
     }

@@ -54,6 +54,8 @@ impl State {
         match job {
             Job::Scan | Job::Check => true,
             Job::Prune => self.ensure_store_prunes(&store.name).is_ok(),
+            // The backup of a drill would pass for the newest state of the cluster.
+            Job::ClusterBackup if self.is_store_on_hold(store) && self.may_be_drill() => false,
             Job::ClusterBackup => store.cluster_backups && store.as_of_wall_ms.is_none(),
             Job::Renew => store.object_lock.is_some(),
         }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupStore, Job, LockPeriod, ObjectLock, Overwritten, StoreUsage, decide::update};
 use crate::{
-    Draft, Feature,
+    Draft, Feature, Revision,
     backup::CopyState,
     id::BackupId,
     limit,
@@ -50,6 +50,9 @@ pub struct ClusterBackup {
     pub is_foreign: bool,
     /// Complete, damaged, deleting or missing.
     pub state: CopyState,
+    /// The revision of the state in it. Zero if that is unknown. Since protocol 8.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub revision: Revision,
 }
 
 /// A fact that a job has found.
@@ -87,8 +90,11 @@ pub enum Report {
 }
 
 impl Report {
-    pub(super) const fn feature(&self) -> Feature {
+    pub(super) fn feature(&self) -> Feature {
         match self {
+            Report::ClusterBackups(all) if all.iter().any(|it| it.revision != Revision::ZERO) => {
+                Feature::Recoveries
+            }
             Report::Space { .. }
             | Report::DamagedFiles(_)
             | Report::ClusterBackups(_)

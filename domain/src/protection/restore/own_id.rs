@@ -3,10 +3,11 @@
 
 use super::{RestoreRequest, RestoreTarget, begin::begin_with};
 use crate::{
-    Draft,
-    backup::Manifest,
+    Draft, State,
+    backup::{CopyState, Manifest},
+    deleted_vm::DeletedVm,
     disk::Copies,
-    host::Evidence,
+    id::VolumeId,
     instance::{self, RemovalProof},
     name::Name,
     operation::{self, Status},
@@ -25,19 +26,23 @@ pub(crate) fn begin_under_own_id(
     let id = manifest.vm;
     request.new_vm = id;
 
-    // A volume that was detached or deleted since still has its id.
+    // It was undeleted after the cluster's backup.
+    if draft.state().deleted_vms.contains_key(&id) {
+        draft.delete::<DeletedVm>(id);
+    }
+
     for (volume, new_id) in manifest.volumes.iter().zip(&mut request.new_volumes) {
-        let state = draft.state();
-        let is_free =
-            !state.volumes.contains_key(&volume.id) && !state.is_volume_of_deleted_vm(volume.id);
-        if is_free || state.volumes_of(id).any(|row| row.id == volume.id) {
+        if may_take_id(draft.state(), &manifest, volume.id) {
             *new_id = volume.id;
         }
     }
 
     let old = draft.state().vms.get(&id).cloned();
     if let Some(old) = &old {
-        remove_rows(draft, old, &request)?;
+        remove_rows(draft, old)?;
+    }
+    for volume in request.new_volumes.iter().take(manifest.volumes.len()) {
+        draft.delete::<Volume>(*volume);
     }
 
     let is_taken = |name: &Name| draft.state().vm_named(&manifest.project, name).is_some();
@@ -69,15 +74,45 @@ pub(crate) fn begin_under_own_id(
     Ok(unused)
 }
 
+/// Whether a restored volume gets its id: its backup is the newest one, and no VM that has survived needs its files.
+fn may_take_id(state: &State, manifest: &Manifest, volume: VolumeId) -> bool {
+    let has_moved_on = state.backups_in(&manifest.project).any(|row| {
+        let other = &row.manifest;
+        other.vm != manifest.vm
+            && other.layer > manifest.layer
+            && !row.is_foreign
+            && row.copies.values().any(|copy| *copy == CopyState::Complete)
+            && other.volumes.iter().any(|it| it.id == volume)
+    });
+    if has_moved_on {
+        return false;
+    }
+
+    let Some(row) = state.volumes.get(&volume) else {
+        return !state.is_volume_of_deleted_vm(volume);
+    };
+    let is_lost = |vm| {
+        let host = state.instance_of(vm).and_then(|it| state.hosts.get(&it.host));
+        host.is_some_and(|host| host.is_confirmed_dead())
+    };
+    match row.attached {
+        Some(attached) if attached.vm == manifest.vm => true,
+        Some(attached) if !is_lost(attached.vm) => false,
+        _ => {
+            let mut hosts = state.hosts.values().filter(|host| !host.is_confirmed_dead());
+            !row.deleting
+                && row.location().is_none_or(|it| !hosts.any(|host| it.is_accessible_from(host)))
+        }
+    }
+}
+
 /// Removes the rows of a VM, but not the rows that refer to its id, such as its backups and its external address.
-fn remove_rows(draft: &mut Draft, vm: &Vm, request: &RestoreRequest) -> Result<(), Rejected> {
+fn remove_rows(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let instances = [state.instance_of(vm.id), state.secondary_of(vm.id)].into_iter().flatten();
     let instances: Vec<_> = instances.cloned().collect();
 
-    let is_off = |host| {
-        state.hosts.get(&host).is_some_and(|it| it.fencing_evidence() > Some(Evidence::Guard))
-    };
+    let is_off = |host| state.hosts.get(&host).is_some_and(|it| it.is_confirmed_dead());
     if vm.deleting || instances.is_empty() || !instances.iter().all(|it| is_off(it.host)) {
         let message = format!("VM {} is no longer on a host that is confirmed dead", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
@@ -92,11 +127,7 @@ fn remove_rows(draft: &mut Draft, vm: &Vm, request: &RestoreRequest) -> Result<(
     instances.iter().for_each(|it| instance::remove(draft, it.id, RemovalProof::HostLost));
 
     for row in draft.state().volumes_of(vm.id).cloned().collect::<Vec<_>>() {
-        if request.new_volumes.contains(&row.id) {
-            draft.delete::<Volume>(row.id);
-        } else {
-            draft.put(Volume { attached: None, ..Volume::clone(&row) });
-        }
+        draft.put(Volume { attached: None, ..Volume::clone(&row) });
     }
     draft.delete::<Vm>(vm.id);
     Ok(())

@@ -1,8 +1,9 @@
 //! Recoveries and rehearsals. The lost site has hosts 1 to 3, and host 4 is new.
 
 use novacron_domain::{
+    Revision,
     backup::Manifest,
-    backup_store::Job,
+    backup_store::{ClusterBackup, Job, Report as Fact},
     host::Evidence,
     node::Far,
     provider::ProviderCommand,
@@ -16,9 +17,10 @@ use novacron_domain::{
 
 use crate::{
     compute::{
-        disks::{attach, volume},
-        undelete::set_opt_ins,
+        disks::{attach, detach, volume},
+        undelete::{delete, set_opt_ins, undelete},
     },
+    networking::networks::commands::{create_network, with_prefix},
     protection::backups::*,
     sample::recoveries::{cloud, request},
     world::grant,
@@ -33,9 +35,27 @@ fn back_up_vm(world: &mut World, vm: u128) -> BackupId {
     backup
 }
 
+fn new_manifest(world: &mut World, vm: u128) -> Manifest {
+    let backup = back_up_vm(world, vm);
+    Manifest::clone(&world.state.backups[&backup].manifest)
+}
+
+fn find(world: &mut World, manifests: &[Manifest]) {
+    let backups = manifests.iter().map(|manifest| (manifest.clone(), 1)).collect();
+    send(world, Command::Backup(BackupCommand::Found { store: name("vault"), backups })).unwrap();
+}
+
 /// A cluster with these VMs on host 1, numbered from 1. Each has a backup.
 fn site(specs: &[VmSpec]) -> World {
     let mut world = cluster_with(&[], &vm_spec());
+    let has = [
+        Capability::Backup,
+        Capability::MigrateLayers,
+        Capability::ListDisks,
+        Capability::Undelete,
+    ];
+    set_opt_ins(&mut world, 1, &has);
+
     for (vm, spec) in (1..).zip(specs) {
         world = add_running_vms(world, &[(vm, 1)], spec);
         back_up_vm(&mut world, vm);
@@ -44,14 +64,17 @@ fn site(specs: &[VmSpec]) -> World {
 }
 
 /// Restores the cluster, and lets its scan find these backups.
-fn restored(mut world: World, found: &[Manifest]) -> World {
+fn restored(world: World, found: &[Manifest]) -> World {
+    let epoch = world.state.epoch + 1;
+    restored_into(epoch, world, found)
+}
+
+fn restored_into(epoch: u16, mut world: World, found: &[Manifest]) -> World {
     let node = (*world.state.nodes[&1]).clone();
-    let epoch = NewEpoch { node, epoch: 2, credentials: Vec::new(), tokens: Vec::new() };
+    let epoch = NewEpoch { node, epoch, credentials: Vec::new(), tokens: Vec::new() };
     world.state = world.state.with_single_member(epoch, 1);
 
-    let backups = found.iter().map(|manifest| (manifest.clone(), 1)).collect();
-    send(&mut world, Command::Backup(BackupCommand::Found { store: name("vault"), backups }))
-        .unwrap();
+    find(&mut world, found);
     run_scheduler(&mut world, &mut Scheduler::default(), |it| {
         matches!(it, Command::BackupStore(_))
     });
@@ -269,9 +292,7 @@ fn newer_vm_comes_back_once_and_a_deleted_one_does_not() {
     run_hosts(&mut saved);
 
     let mut lost = add_running_vms(saved.clone(), &[(2, 1)], &vm_spec());
-    let backup = back_up_vm(&mut lost, 2);
-    let mut world =
-        with_new_host(restored(saved, &[Manifest::clone(&lost.state.backups[&backup].manifest)]));
+    let mut world = with_new_host(restored(saved, &[new_manifest(&mut lost, 2)]));
     assert_eq!(recover(&mut world), [id(2)]);
 
     send(&mut world, delete_vm(id(2))).unwrap();
@@ -323,6 +344,11 @@ fn rehearsal_changes_no_vm_and_leaves_nothing_wherever_it_is_cancelled() {
     for cancel_after in [Some(0), Some(1), Some(2), Some(3), None] {
         let mut world =
             site(&[vm_spec(), VmSpec { failover_after: vec![name("vm1")], ..vm_spec() }]);
+        let refusal =
+            begin(&mut world, RecoveryRequest { is_rehearsal: true, ..request() }).unwrap_err();
+        assert!(refusal.message.starts_with("no store gets backups of the cluster"));
+
+        add_store(&mut world, NewStore { cluster_backups: true, ..new_store("other") });
         pass(&mut world, MINUTE_MS);
         run_hosts(&mut world);
         let before = world.state.clone();
@@ -410,14 +436,257 @@ fn vm_without_data_is_left_to_its_failover() {
 }
 
 #[test]
-fn lost_site_holds_its_store_when_it_finds_a_backup_of_its_successor() {
+fn site_that_wakes_up_and_its_successor_do_not_trust_each_others_backups() {
     let mut lost = site(&[vm_spec()]);
     let mut world = with_new_host(restored(lost.clone(), &[]));
     recover(&mut world);
-    let backup = back_up_vm(&mut world, 1);
 
-    let backups = vec![(Manifest::clone(&world.state.backups[&backup].manifest), 1)];
-    send(&mut lost, Command::Backup(BackupCommand::Found { store: name("vault"), backups }))
+    let of_successor = new_manifest(&mut world, 1);
+    pass(&mut lost, MINUTE_MS);
+    let of_lost = new_manifest(&mut lost, 1);
+
+    for (world, manifest) in [(&mut lost, of_successor), (&mut world, of_lost)] {
+        let id = manifest.id;
+        find(world, &[manifest]);
+
+        let state = &world.state;
+        assert!(state.backups[&id].is_foreign);
+        assert!(state.is_store_on_hold(&state.backup_stores[&name("vault")]));
+    }
+}
+
+#[test]
+fn state_of_an_old_drill_is_refused() {
+    let saved = site(&[vm_spec()]);
+    let later = Revision::from_u64(saved.state.revision().as_u64() + 1);
+    let mut world = with_new_host(restored(saved, &[]));
+    assert!(world.state.plan_recovery(request().into()).is_ok());
+
+    let newer = ClusterBackup {
+        id: new_id(),
+        taken_wall_ms: FIRST_WALL_MS,
+        is_foreign: false,
+        state: CopyState::Complete,
+        revision: later,
+    };
+    let report = Fact::ClusterBackups(vec![newer]);
+    send(&mut world, Command::BackupStore(StoreCommand::Record { store: name("vault"), report }))
         .unwrap();
-    assert!(lost.state.is_store_on_hold(&lost.state.backup_stores[&name("vault")]));
+
+    assert_eq!(begin(&mut world, request()).unwrap_err().reason, Reason::PlanStale);
+    begin(&mut world, RecoveryRequest { ignores_newer_state: true, ..request() }).unwrap();
+}
+
+#[test]
+fn vm_that_was_undeleted_after_the_clusters_backup_comes_back() {
+    let mut saved = site(&[vm_spec()]);
+    delete(&mut saved, 1, false);
+
+    let mut lost = saved.clone();
+    undelete(&mut lost, None).unwrap();
+    run_hosts(&mut lost);
+
+    let mut world = with_new_host(restored(saved, &[new_manifest(&mut lost, 1)]));
+    assert_eq!(recover(&mut world), [id(1)]);
+    assert!(world.state.deleted_vms.is_empty());
+}
+
+#[test]
+fn plan_names_a_missing_network_with_its_prefix() {
+    let saved = site(&[]);
+    let mut lost = add_running_vms(saved.clone(), &[(1, 1)], &vm_spec());
+
+    let mut manifest = new_manifest(&mut lost, 1);
+    Arc::make_mut(&mut manifest.spec).nics = vec![Nic::on(Network::Named(name("lan")))];
+    manifest.addresses = vec!["10.7.0.9".parse().unwrap()];
+
+    let mut world = with_new_host(restored(saved, &[manifest]));
+    let planned = |world: &World| results(&world.state.plan_recovery(request().into()).unwrap());
+    assert!(
+        planned(&world)[0].contains("network create lan --project default --prefix 10.7.0.0/24")
+    );
+
+    send(&mut world, create_network("lan", with_prefix("10.7.0.0/24"))).unwrap();
+    assert_eq!(planned(&world), ["waiting"]);
+}
+
+#[test]
+fn replaced_vm_gives_its_name_to_the_newer_one_and_stays_stopped() {
+    let saved = site(&[vm_spec()]);
+    let mut lost = add_running_vms(saved.clone(), &[(2, 1)], &vm_spec());
+    let manifest = Manifest { name: name("vm1"), ..new_manifest(&mut lost, 2) };
+
+    let mut world = with_new_host(restored(saved, &[manifest]));
+    recover(&mut world);
+    assert_eq!(results(last(&world)), ["up", "stopped"]);
+
+    let vms = [1, 2].map(|vm| &world.state.vms[&id(vm)]);
+    assert_eq!(vms.map(|vm| (vm.name.as_str(), vm.spec.nics.len())), [("vm1-old", 0), ("vm1", 1)]);
+}
+
+#[test]
+fn volume_that_was_attached_after_the_clusters_backup_keeps_its_id() {
+    let mut saved = site(&[vm_spec()]);
+    volume(&mut saved, 1, None).unwrap();
+
+    let mut lost = saved.clone();
+    attach(&mut lost, 1, 1).unwrap();
+    run_hosts(&mut lost);
+
+    let mut world = with_new_host(restored(saved, &[new_manifest(&mut lost, 1)]));
+    recover(&mut world);
+
+    let volumes = world.state.volumes.values();
+    let volumes: Vec<_> =
+        volumes.map(|it| (it.id, it.name.as_str(), it.attached.is_some())).collect();
+    assert_eq!(volumes, [(id(1), "data1", true)]);
+}
+
+#[test]
+fn silent_host_is_named_with_its_remedy() {
+    let mut world = site(&[vm_spec()]);
+    for _ in 0..12 {
+        world.tick(10_000);
+    }
+
+    let plan = world.state.plan_recovery(request().into()).unwrap();
+    assert!(results(&plan)[0].contains("`novacron host confirm-dead h1`"), "{plan:?}");
+}
+
+#[test]
+fn state_of_a_drill_is_refused_if_the_original_has_run_since() {
+    let mut original = site(&[vm_spec()]);
+    let mut drill = with_new_host(restored(original.clone(), &[]));
+    recover(&mut drill);
+    pass(&mut original, MINUTE_MS);
+
+    let found = [new_manifest(&mut original, 1)];
+
+    let from_its_backup = restored(drill.clone(), &found);
+    find(&mut drill, &found);
+    for world in [drill, from_its_backup] {
+        let refusal = world.state.plan_recovery(request().into()).unwrap_err();
+        assert!(refusal.message.contains("two runs of this cluster"), "{}", refusal.message);
+    }
+}
+
+#[test]
+fn backup_of_a_drill_is_not_chosen_after_a_second_fire() {
+    let saved = site(&[vm_spec()]);
+    let own = *saved.state.backups.keys().next().unwrap();
+    let mut drill = with_new_host(restored(saved.clone(), &[]));
+    recover(&mut drill);
+
+    let first = restored_into(3, saved, &[new_manifest(&mut drill, 1)]);
+    let world = with_new_host(restored(first, &[]));
+    let plan = world
+        .state
+        .plan_recovery(RecoveryRequest { ignores_newer_state: true, ..request() }.into());
+    assert_eq!(plan.unwrap().vms[0].backup.unwrap().0, own);
+}
+
+#[test]
+fn newer_vm_is_not_forgotten_in_a_second_fire_and_stays_stopped() {
+    let saved = site(&[]);
+    let mut lost = add_running_vms(saved.clone(), &[(1, 1)], &vm_spec());
+    send(&mut lost, kill_vm(id(1))).unwrap();
+    run_hosts(&mut lost);
+
+    let first = restored(saved, &[new_manifest(&mut lost, 1)]);
+    let mut world = with_new_host(restored(first, &[]));
+    recover(&mut world);
+    assert_eq!(results(last(&world)), ["stopped"]);
+}
+
+#[test]
+fn vms_that_have_swapped_their_names_keep_the_new_ones() {
+    let saved = site(&[vm_spec(), vm_spec()]);
+    let mut lost = saved.clone();
+    let found = [(1, "vm2"), (2, "vm1")]
+        .map(|(vm, new)| Manifest { name: name(new), ..new_manifest(&mut lost, vm) });
+
+    let mut world = with_new_host(restored(saved, &found));
+    recover(&mut world);
+    assert_eq!([1, 2].map(|vm| world.state.vms[&id(vm)].name.as_str()), ["vm2", "vm1"]);
+}
+
+#[test]
+fn newest_backup_of_a_moved_volume_gets_its_id_and_name() {
+    for (from, to) in [(1, 2), (2, 1)] {
+        let mut saved = site(&[vm_spec(), vm_spec()]);
+        volume(&mut saved, 1, None).unwrap();
+        attach(&mut saved, 1, from).unwrap();
+        run_hosts(&mut saved);
+        back_up_vm(&mut saved, from);
+
+        let mut lost = saved.clone();
+        detach(&mut lost, 1).unwrap();
+        run_hosts(&mut lost);
+        attach(&mut lost, 1, to).unwrap();
+        run_hosts(&mut lost);
+
+        let mut world = with_new_host(restored(saved, &[new_manifest(&mut lost, to)]));
+        recover(&mut world);
+
+        let row = &world.state.volumes[&id(1)];
+        assert_eq!((row.name.as_str(), row.attached.unwrap().vm), ("data1", id(to)));
+        assert_eq!(results(last(&world)), ["up", "up"]);
+    }
+}
+
+#[test]
+fn vm_that_has_moved_to_a_far_host_is_not_restored_beside_itself() {
+    let saved = site(&[vm_spec()]);
+    let mut lost = saved.clone();
+    let mut node = (*lost.state.nodes[&1]).clone();
+    node.far = Some(Far::default());
+    lost.state.nodes.insert(1, node.into());
+
+    let manifest = new_manifest(&mut lost, 1);
+    assert_eq!(manifest.far_host, Some(name("h1")));
+
+    let manifest = Manifest { far_host: Some(name("aws-1")), ..manifest };
+    let mut world = with_new_host(restored(saved, &[manifest]));
+    assert_eq!(recover(&mut world), []);
+    assert!(
+        results(last(&world))[0].starts_with("failed: its guest may run on the far host aws-1")
+    );
+}
+
+#[test]
+fn vm_that_a_user_has_restored_does_not_run_twice() {
+    let saved = site(&[]);
+    let mut lost = add_running_vms(saved.clone(), &[(1, 1)], &vm_spec());
+    let manifest = new_manifest(&mut lost, 1);
+    let backup = manifest.id;
+
+    let mut world = with_new_host(restored(saved, &[manifest]));
+    send(&mut world, restores::restore(backup, restores::new_vm("default", vm_spec()))).unwrap();
+    (0..5).for_each(|_| drop(step(&mut world, NEW_HOST)));
+
+    assert_eq!(recover(&mut world), []);
+    assert!(results(last(&world))[0].starts_with("skipped: its restored copy copy runs"));
+}
+
+#[test]
+fn vm_of_a_successor_without_a_backup_of_the_cluster_is_named() {
+    let saved = site(&[]);
+    let mut successor = with_new_host(restored(saved.clone(), &[]));
+    successor = add_running_vms(successor, &[(1, NEW_HOST)], &vm_spec());
+
+    let world = restored_into(3, saved, &[new_manifest(&mut successor, 1)]);
+    let request = RecoveryRequest { ignores_newer_state: true, ..request() };
+    let plan = world.state.plan_recovery(request.into()).unwrap();
+    assert!(results(&plan)[0].contains("`novacron store assign vault default`"), "{plan:?}");
+}
+
+#[test]
+fn vm_that_is_deleted_after_the_restore_stays_away() {
+    let saved = site(&[vm_spec()]);
+    let mut world = with_new_host(restored(saved.clone(), &[new_manifest(&mut saved.clone(), 1)]));
+
+    send(&mut world, delete_vm(id(1))).unwrap();
+    send(&mut world, Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) })).unwrap();
+    assert!(world.state.vms.is_empty());
+    assert_eq!(recover(&mut world), []);
 }

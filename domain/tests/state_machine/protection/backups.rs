@@ -12,7 +12,7 @@ mod networks;
 mod object_lock;
 mod records;
 mod renames;
-mod restores;
+pub(crate) mod restores;
 mod retention;
 mod schedule;
 mod status;

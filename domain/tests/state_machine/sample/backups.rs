@@ -39,6 +39,7 @@ fn records() -> [Command; 5] {
     let (store, backup) = (|| name("vault"), id(99));
     let (taken_wall_ms, state) = (7, CopyState::Complete);
     let report = Report::ClusterBackups(vec![ClusterBackup {
+        revision: novacron_domain::Revision::ZERO,
         id: backup,
         taken_wall_ms,
         is_foreign: false,
@@ -74,6 +75,8 @@ pub fn manifest() -> Manifest {
     Manifest {
         schedule: None,
         external_address: None,
+        was_on: None,
+        far_host: None,
         id: id(9),
         vm: id(2),
         project: name("default"),

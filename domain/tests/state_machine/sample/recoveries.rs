@@ -16,6 +16,7 @@ pub fn request() -> RecoveryRequest {
         store: name("vault"),
         projects: Vec::new(),
         cloud: None,
+        ignores_newer_state: false,
         checks: Checks { default: None, by_name: [].into(), timeout_s: 600 },
         within_s: 7_200,
     }

@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use crate::{
     harness::Lab,
-    monitoring::doctor::free_address,
     shell::{CommandOutput, Shell, captured},
 };
 
@@ -131,9 +130,14 @@ async fn rehearsal_changes_no_vm_and_leaves_nothing_rented() {
     lab.cluster.stop().await;
 }
 
-async fn site_comes_back_in_a_cloud_and_goes_home(account: &str, vms: usize) {
-    let (old, site) = site(account, vms).await;
-    let cloud = Simulated::shared(account, "sim-1");
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: it waits for the cluster's backup, and restores and migrates 30 VMs"]
+async fn thirty_vms_come_back_in_a_cloud_and_go_home() {
+    if !link_backup_program() {
+        return;
+    }
+    let (old, site) = site("cloud-of-a-recovery", 30).await;
+    let cloud = Simulated::shared("cloud-of-a-recovery", "sim-1");
     let before = identities(&site);
 
     // Nobody asks for this backup of the cluster, which has the network.
@@ -184,37 +188,15 @@ async fn site_comes_back_in_a_cloud_and_goes_home(account: &str, vms: usize) {
     );
 
     // The way back: an own host joins, and the rented ones are returned.
-    let home = Shell::without_cluster();
-    let config = format!(
-        "[cluster]\nname = \"dev\"\n[node]\nname = \"home\"\ndata_directory = {:?}\npeer_address = \"{}\"\n\
-         api_address = \"{}\"\n[[host]]\nname = \"home\"\ndriver = \"simulator\"\n",
-        home.path("data"),
-        free_address(),
-        free_address(),
-    );
-    home.write("cluster.toml", &config);
-    home.ok(&format!("join {}", shell.ok("token create").out.split_whitespace().last().unwrap()));
-    let log = std::fs::File::create(home.path("log")).unwrap();
-    let mut node =
-        home.command("run").stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+    let token = shell.ok("token create").out;
+    let home =
+        Box::pin(lab.cluster.add_node(token.split_whitespace().last().unwrap(), 9)).await.unwrap();
+    for host in shell.ok("host rentals -o name").out.lines() {
+        shell.ok(&format!("host return {host} --timeout 5m"));
+    }
 
-    let hosts = shell.ok("host rentals -o name").out;
-    let returned: Vec<_> =
-        hosts.lines().map(|host| shell.run(&format!("host return {host} --timeout 4m"))).collect();
-    let after = identities(&shell);
-    node.kill().unwrap();
-    node.wait().unwrap();
-
-    returned.iter().for_each(|output| assert_eq!(output.code, Some(0), "{}", output.err));
-    assert_eq!((after, cloud.billed_machines()), (before, Vec::new()));
+    assert_eq!((identities(&shell), cloud.billed_machines()), (before, Vec::new()));
+    home.stop().await;
     nodes.stop().await;
     lab.cluster.stop().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "long: it waits for the cluster's backup, and restores and migrates 30 VMs"]
-async fn thirty_vms_come_back_in_a_cloud_and_go_home() {
-    if link_backup_program() {
-        site_comes_back_in_a_cloud_and_goes_home("cloud-of-a-recovery", 30).await;
-    }
 }

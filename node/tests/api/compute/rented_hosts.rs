@@ -125,7 +125,16 @@ async fn discarding_names_the_vms_that_lose_their_replica() {
         shell.ok("replica list -o csv --no-headers --columns host,state").out.contains("cloud-1,ok")
     });
 
-    shell.check(&[("host return cloud-1 --discard-disks", 0, "VM default/db loses its replica")]);
+    shell.check(&[
+        ("host rentals", 0, "stays for the replica of VM default/db"),
+        (
+            "credential create ci --role operator --project rented-hosts",
+            2,
+            "has the machines of rented hosts",
+        ),
+        ("host return cloud-1 --discard-disks --dry-run", 0, "VM default/db loses its replica"),
+        ("host return cloud-1 --discard-disks", 0, "VM default/db loses its replica"),
+    ]);
     nodes.stop().await;
     lab.cluster.stop().await;
 }

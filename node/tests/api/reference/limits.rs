@@ -205,6 +205,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("backups that a host uploads at a time", format_count(limit::UPLOADS_PER_HOST_MAX)),
         ("backups that a host restores at a time", format_count(limit::RESTORES_PER_HOST_MAX)),
         ("VMs in a recovery or a rehearsal", format_count(limit::RECOVERY_VMS_MAX)),
+        ("time for a recovery or a rehearsal", seconds(limit::RECOVERY_S_MAX)),
         ("unfinished restores", format_count(limit::RESTORES_MAX)),
         ("VMs in the standby of a project", format_count(limit::STANDBY_VMS_MAX)),
         ("reports that a standby keeps", format_count(limit::STANDBY_RUNS_MAX)),

@@ -1,7 +1,7 @@
 // The page Recovery: what a project's standby promises, its copies, and its rehearsals.
 import { cancelRun, confirmStandby, deleteStandby, failOver, rehearse, setStandby, switchOver } from "../../act/standby";
 import type { Standby, StandbySide } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasRole, seesCluster } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
 import { text } from "../../text/more";
 import { Command, novacron } from "../../ui/command";
@@ -35,7 +35,7 @@ export function Recovery({ names: [project] }: PageProps) {
       <>
         <Heading title={all ? t.none : TITLE} actions={all && add}>{all ? <p>{t.what} {t.needsProvider} {hasRole("admin", "cluster") && <a href="/providers">{t.openProviders}</a>}</p> : text.footer.connecting}</Heading>
         <Command line={novacron("standby list")} />
-        {hasRole("viewer", "cluster") && <FromBackups />}
+        {seesCluster() && <FromBackups />}
       </>
     );
   }
@@ -57,7 +57,7 @@ export function Recovery({ names: [project] }: PageProps) {
         </section>
       )}
       <Command line={novacron("standby get", [standby.project])} />
-      {hasRole("viewer", "cluster") && <FromBackups />}
+      {seesCluster() && <FromBackups />}
     </>
   );
 }

@@ -7,7 +7,12 @@ use client::v1::{self, recoveries_client::RecoveriesClient, stores_client::Store
 use domain::{Feature, rejected::Reason};
 
 use super::{POLL_INTERVAL, StartFlags};
-use crate::{Session, all_pages, call, command::identity::secret, exit::Exit, output::plain};
+use crate::{
+    Session, all_pages, call,
+    command::{identity::secret, protection::store::run_job},
+    exit::Exit,
+    output::plain,
+};
 
 /// The time in which a cluster that was restored from an older release switches to this one's protocol.
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -22,23 +27,32 @@ pub(super) async fn cluster(session: &Session, start: &StartFlags) -> Result<Str
     await_protocol(session).await?;
 
     let store = find_store(session, &start.store).await?;
-    await_scan(session, &store).await?;
+    let has_scanned = await_scan(session, &store).await?;
+
+    // An earlier attempt may have been a drill, weeks ago.
+    if store.on_hold && !has_scanned && super::running(session).await?.is_none() {
+        let quiet = session.reconnect().await?;
+        run_job(&quiet, &store.name, "scan", 0, &format!("store {} scanned", store.name)).await?;
+    }
     Ok(store.name)
 }
 
 /// Waits until the cluster has looked for backups that are newer than its own. It refuses every plan until then.
-async fn await_scan(session: &Session, store: &v1::Store) -> Result<()> {
+/// Returns whether it had to wait.
+async fn await_scan(session: &Session, store: &v1::Store) -> Result<bool> {
     let name = &store.name;
     let last_scan = |store: &v1::Store| store.results.iter().find(|it| it.job == "scan").cloned();
     let options = v1::RecoveryOptions { store: name.clone(), ..Default::default() };
     let plan = v1::PlanRecoveryRequest { options: Some(options) };
     let started = Instant::now();
 
+    let mut has_waited = false;
     while started.elapsed() < session.timeout {
         let planned = call!(session, RecoveriesClient, plan_recovery, plan.clone()).await;
         if !planned.is_err_and(|error| error.reason() == Reason::BackupState.code()) {
-            return Ok(());
+            return Ok(has_waited);
         }
+        has_waited = true;
 
         let request = v1::GetStoreRequest { store: name.clone(), freshness: None };
         let scan = last_scan(&call!(session, StoresClient, get_store, request).await?);

@@ -103,7 +103,7 @@ pub(super) fn show_plan(session: &Session, plan: &v1::Recovery, is_result: bool)
             plan.lost_hosts.join(", ")
         )
     });
-    note(session, machines.chain(lost));
+    note(session, plan.notes.iter().cloned().chain(machines).chain(lost));
     Ok(())
 }
 
@@ -130,6 +130,7 @@ pub(super) fn show(session: &Session, row: &v1::Recovery) -> Result<()> {
 pub(super) fn progress(row: &v1::Recovery) -> String {
     let having =
         |states: &[&str]| row.vms.iter().filter(|vm| states.contains(&vm.state.as_str())).count();
+    let delayed = row.vms.iter().find(|vm| vm.state == "restoring" && !vm.message.is_empty());
     let installing = row.hosts.iter().find(|host| host.status == "installing");
 
     match (row.step.as_str(), installing) {
@@ -137,11 +138,12 @@ pub(super) fn progress(row: &v1::Recovery) -> String {
         ("hosts", None) => "waiting until the hosts have listed their disks".to_owned(),
         ("cleaning", _) => "deleting the copies, and returning the hosts".to_owned(),
         _ => format!(
-            "VMs: {} back, {} booting, {} restoring, {} waiting",
+            "VMs: {} back, {} booting, {} restoring, {} waiting{}",
             having(&["up", "stopped"]),
             having(&["booting"]),
             having(&["restoring"]),
-            having(&["waiting"])
+            having(&["waiting"]),
+            delayed.map(|vm| format!("; {}: {}", vm.name, vm.message)).unwrap_or_default()
         ),
     }
 }

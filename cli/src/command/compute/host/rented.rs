@@ -163,11 +163,23 @@ pub(super) async fn rent(session: &Session, flags: RentFlags) -> Result<()> {
     Ok(())
 }
 
-pub(super) async fn give_back(session: &Session, name: String, discard_disks: bool) -> Result<()> {
+pub(super) async fn give_back(
+    session: &Session,
+    name: String,
+    discard_disks: bool,
+    dry_run: bool,
+) -> Result<()> {
     ensure_supported(session).await?;
 
+    let mut request = v1::ReturnHostRequest { mutation: None, host: name, discard_disks };
+    if dry_run {
+        request.mutation = session.confirmed_mutation(true, 0).await?;
+        let outcome = call!(session, RentedHostsClient, return_host, request).await?;
+        session.warn_of(&outcome);
+        return session.report("its return can begin; nothing was changed", &outcome);
+    }
+
     let question = if discard_disks { Question::Continue } else { Question::IfLosses };
-    let request = v1::ReturnHostRequest { mutation: None, host: name, discard_disks };
     let outcome = change!(session, RentedHostsClient, return_host, request, question).await?;
     let Some(host) = follow(session, &outcome, &["returning", "deleting"]).await? else {
         return Ok(());

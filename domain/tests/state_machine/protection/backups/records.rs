@@ -130,6 +130,7 @@ fn store_is_full_until_it_gains_space() {
 #[test]
 fn backup_of_the_cluster_is_missing_unless_it_has_expired() {
     let backup = |day: u64| ClusterBackup {
+        revision: novacron_domain::Revision::ZERO,
         id: id(day.into()),
         taken_wall_ms: day,
         is_foreign: false,

@@ -35,7 +35,7 @@ fn with_backup() -> (World, BackupId) {
     (world, backup)
 }
 
-fn new_vm(project: &str, spec: VmSpec) -> RestoreTarget {
+pub(crate) fn new_vm(project: &str, spec: VmSpec) -> RestoreTarget {
     let (project, name) = (name(project), name("copy"));
     RestoreTarget::NewVm { project, name, spec: spec.into(), start: true }
 }
@@ -48,7 +48,7 @@ fn target(mode: Mode) -> RestoreTarget {
     }
 }
 
-pub(super) fn restore(backup: BackupId, target: RestoreTarget) -> Command {
+pub(crate) fn restore(backup: BackupId, target: RestoreTarget) -> Command {
     let request = RestoreRequest::new(backup, None, target, new_uuid);
     Command::Restore(RestoreCommand::Begin(Box::new(request)))
 }

@@ -76,6 +76,7 @@ fn plan(
         store: convert::name("store", &options.store)?,
         projects: projects.collect::<Result<_, _>>()?,
         cloud: read_cloud(view, options, default_image)?,
+        ignores_newer_state: options.ignore_newer_state,
         checks: convert::recovery::read_checks(options)?,
         within_s: match options.within_seconds {
             0 if options.rehearsal => REHEARSAL_S,

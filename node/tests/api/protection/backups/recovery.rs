@@ -40,7 +40,9 @@ fn one_command_brings_the_vms_back_on_a_new_machine() {
     let start = format!("{start} --site-is-off --recovery-key key");
     new.refused(&start, "start it with `novacron run");
     new.run_node();
-    until("the refused host", || new.run("cluster status -o json").out.contains("refusedHosts"));
+    until("the refused host", || {
+        new.run("cluster status -o json").out.contains("a host named h1 exists")
+    });
 
     let output = new.run(&start);
     assert!(output.err.contains("1 VM did not come back"), "{}{}", output.out, output.err);
