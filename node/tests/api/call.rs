@@ -82,7 +82,8 @@ impl Call {
             let placeholder = format!("{{{}}}", field.name());
             if path.contains(&placeholder) {
                 let value = remaining.remove(field.json_name()).unwrap();
-                path = path.replace(&placeholder, value.as_str().unwrap());
+                let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+                path = path.replace(&placeholder, &text);
             }
         }
         let body = self.body.then(|| Value::Object(remaining.clone()));

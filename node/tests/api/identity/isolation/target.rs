@@ -58,6 +58,7 @@ impl Target {
             "anywhere" | "before" => Some(true.into()),
             // Advice has numbers instead of names; advice/access.rs tests those of another project.
             "advice" if field.kind() == Kind::Uint64 => text("1"),
+            "number" if field.parent_message().name().contains("Recovery") => text("1"),
             "region" | "family"
                 if ["Commitment", "GetMappedImage"]
                     .iter()
