@@ -48,7 +48,7 @@ pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_BASELINE, CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub use decide::Import;
 pub(crate) use decide::{NewVm, Origin, Predecessor, ensure_not_cloned, find_vm};
-pub(crate) use deletion::{Spare, continue_deletion, delete, discard};
+pub(crate) use deletion::{Spare, continue_deletion, delete, discard, vacate};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
 pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded, store_refusal};
 pub use disk_origin::DiskOrigin;

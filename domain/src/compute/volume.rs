@@ -19,7 +19,7 @@ mod retention;
 
 pub use command::VolumeCommand;
 pub(crate) use decide::{create, placed_for, pool_problem};
-pub(crate) use deletion::{continue_deletion, forget_project, mark_deleting, vm_deleted};
+pub(crate) use deletion::{continue_deletion, forget_project, mark_deleting, vacate, vm_deleted};
 pub use migration::SecondCopy;
 pub(crate) use migration::{follow_vm, instance_removed, keep_old_copies, reserve_target, switch};
 pub use retention::Retention;

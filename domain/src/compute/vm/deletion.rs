@@ -122,6 +122,11 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     hooks::vm_deleted(draft, &vm);
 }
 
+/// Removes the row of a lost VM without its hooks, since a restored VM takes its id in the same entry.
+pub(crate) fn vacate(draft: &mut Draft, id: VmId) {
+    draft.delete::<Vm>(id);
+}
+
 /// Deletes the rows of instances on machines that are known to be powered off, because no node can release them.
 fn forget_powered_off(draft: &mut Draft, id: VmId) {
     let state = draft.state();

@@ -106,3 +106,8 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
         }
     }
 }
+
+/// Removes the row of a lost volume and leaves its files, since a restored volume takes its id in the same entry.
+pub(crate) fn vacate(draft: &mut Draft, id: VolumeId) {
+    draft.delete::<Volume>(id);
+}

@@ -13,8 +13,8 @@ use crate::{
     operation::{self, Status},
     rejected::{Reason, Rejected},
     replica, snapshot,
-    vm::Vm,
-    volume::Volume,
+    vm::{self, Vm},
+    volume::{self, Volume},
 };
 
 /// Begins the restore of `manifest`, whose target is a new VM. Returns the VM's name, which differs if its own is taken.
@@ -41,8 +41,8 @@ pub(crate) fn begin_under_own_id(
     if let Some(old) = &old {
         remove_rows(draft, old)?;
     }
-    for volume in request.new_volumes.iter().take(manifest.volumes.len()) {
-        draft.delete::<Volume>(*volume);
+    for id in request.new_volumes.iter().take(manifest.volumes.len()) {
+        volume::vacate(draft, *id);
     }
 
     let is_taken = |name: &Name| draft.state().vm_named(&manifest.project, name).is_some();
@@ -129,6 +129,6 @@ fn remove_rows(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
     for row in draft.state().volumes_of(vm.id).cloned().collect::<Vec<_>>() {
         draft.put(Volume { attached: None, ..Volume::clone(&row) });
     }
-    draft.delete::<Vm>(vm.id);
+    vm::vacate(draft, vm.id);
     Ok(())
 }
