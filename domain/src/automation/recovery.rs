@@ -108,7 +108,7 @@ pub struct RecoveryVm {
     pub after: Vec<Name>,
     /// The ways in which it differs from the VM that was lost.
     pub changes: Vec<String>,
-    /// Its progress or result.
+    /// The VM's progress or result.
     pub progress: Progress,
 }
 
@@ -124,9 +124,9 @@ pub enum Progress {
     Restoring(u64),
     /// It has had its disks since this time. The text is the last failure of its check.
     Booting(u64, String),
-    /// It was up at this time.
+    /// The VM came up at this time.
     Up(u64),
-    /// It has its disks, and is stopped as it was before.
+    /// The VM's disks are restored. The VM was stopped before, and stays stopped.
     Stopped,
     /// It is left out on purpose, for this reason.
     Skipped(String),
@@ -153,7 +153,7 @@ impl RecoveryVm {
 }
 
 impl Recovery {
-    /// The guests that are to be checked, each with its check and that check's last failure.
+    /// Returns the guests whose checks are due, each with its check and that check's last failure.
     pub fn due_checks(&self) -> impl Iterator<Item = (VmId, &HealthCheck, &str)> {
         self.vms.iter().filter_map(|vm| {
             let Progress::Booting(_, problem) = &vm.progress else { return None };

@@ -16,7 +16,7 @@ use crate::{
 pub(super) struct Destination<'a> {
     state: &'a State,
     is_rehearsal: bool,
-    /// Those that exist.
+    /// The hosts that the cluster has now.
     pub(super) hosts: Vec<&'a Host>,
     /// The number of further ones.
     pub(super) coming: usize,

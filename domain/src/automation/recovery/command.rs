@@ -36,7 +36,7 @@ pub struct RecoveryRequest {
     pub cloud: Option<Cloud>,
     /// Whether it may begin although the store has a newer backup of the cluster than this state is from.
     pub ignores_newer_state: bool,
-    /// When a VM counts as up.
+    /// The checks that a restored VM must pass.
     pub checks: Checks,
     /// The time after which it gives up, seconds.
     pub within_s: u32,
@@ -104,7 +104,7 @@ pub struct HostIds {
     pub vm: VmId,
     /// The operation that creates that VM.
     pub operation: OperationId,
-    /// Its join token.
+    /// The host's join token.
     pub token: TokenId,
     /// SHA-256 of the token's secret.
     pub secret_sha256: Digest,
@@ -130,7 +130,7 @@ pub enum RecoveryCommand {
     Begin(Box<NewRecovery>),
     /// End one early. The restores that a recovery has begun continue, and its hosts stay.
     Cancel {
-        /// Its number.
+        /// The recovery's number.
         number: u64,
     },
     /// The result of a guest's check.

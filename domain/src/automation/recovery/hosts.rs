@@ -27,7 +27,7 @@ use crate::{
 
 /// The most hosts that one recovery rents.
 const HOSTS_MAX: u64 = 32;
-/// All guests boot at once, so a CPU counts for at most two vCPUs.
+/// All guests boot at once, so the plan puts at most two vCPUs on one CPU.
 const OVERCOMMIT_PERCENT_MAX: u64 = 200;
 /// The memory that the hypervisor needs for each guest, MiB.
 const GUEST_OVERHEAD_MIB: u64 = 64;
@@ -38,7 +38,7 @@ const SYSTEM_DISK_MIB: u64 = 10_240;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Machines {
-    /// Their number.
+    /// The number of machines.
     pub count: usize,
     /// The region.
     pub region: String,

@@ -325,7 +325,7 @@ impl State {
         })
     }
 
-    /// Refuses a state that may not be the one to go on with, such as that of a drill.
+    /// Refuses a restored state if the store has a later backup of the cluster, or backups of another run.
     fn ensure_newest_state(&self, store: &BackupStore) -> Result<(), Rejected> {
         let Some(restored_at) = self.restored_at().filter(|_| !self.has_returned_host()) else {
             return Ok(());
