@@ -5,11 +5,13 @@
 //! | `host_jobs` | the actor that starts and cancels the jobs of this node's hosts: `upload`, `restore`, `boot_test` |
 //! | `store_worker` | the leader's work in one store: copies, removals and `store_job` |
 //! | `catalogue` | turns a store's list of backups into reports |
+//! | `file_sessions` | the jobs that serve the files in a backup, which users' requests start |
 //! | `attempts` | retries, progress and the report of a job that has an operation |
 
 mod attempts;
 mod boot_test;
 mod catalogue;
+mod file_sessions;
 mod host_jobs;
 mod restore;
 mod store_job;
@@ -17,6 +19,7 @@ mod store_worker;
 mod upload;
 
 pub use catalogue::backup_revision;
+pub use file_sessions::{FileReplies, FileSessions};
 
 pub(crate) use host_jobs::HostJobs;
 pub(crate) use store_worker::{StoreWorker, has_work};
@@ -76,28 +79,6 @@ impl JobContext {
         view.map_err(|error| Setback::Busy(error.to_string()))
     }
 
-    fn access(&self, state: &State, name: &Name) -> Result<StoreAccess, Failure> {
-        let row = state.backup_stores.get(name);
-        let row = row.ok_or_else(|| permanent(format!("store {name} was deleted")))?;
-        let secret = self.secrets.open(state, &row.secret, &BackupStore::secret_owner(name));
-        let secret = secret.map_err(|reason| {
-            transient(format!("cannot decrypt the password of store {name}: {reason}"))
-        })?;
-        // The parser's message could quote the secret.
-        let secret = serde_json::from_slice(&secret).map_err(|_| {
-            permanent(format!("the password of store {name} is unreadable; set it again"))
-        })?;
-
-        Ok(StoreAccess {
-            url: row.url.clone(),
-            secret,
-            repository: Some(row.repository.clone()),
-            append_only: row.append_only,
-            damaged_files: row.records.damaged_files.clone(),
-            as_of_wall_ms: row.as_of_wall_ms,
-        })
-    }
-
     /// The keys of the encrypted disks that a task opens.
     fn disk_keys(&self, state: &State, task: &Task) -> Result<Keys, Failure> {
         let key = |name: &str| {
@@ -119,7 +100,7 @@ impl JobContext {
         bandwidth_mib_s: u32,
         tracker: &Tracker,
     ) -> Result<Output, Failure> {
-        let access = self.access(state, store)?;
+        let access = access(&*self.secrets, state, store)?;
         let keys = self.disk_keys(state, &task)?;
         let on_progress = |done_bytes, total_bytes| tracker.advance(done_bytes, total_bytes);
         let mut observed = None;
@@ -185,6 +166,28 @@ impl JobContext {
             tokio::time::sleep(delays.next().unwrap_or(MAX_DELAY)).await;
         }
     }
+}
+
+fn access(secrets: &dyn Secrets, state: &State, name: &Name) -> Result<StoreAccess, Failure> {
+    let row = state.backup_stores.get(name);
+    let row = row.ok_or_else(|| permanent(format!("store {name} was deleted")))?;
+    let secret = secrets.open(state, &row.secret, &BackupStore::secret_owner(name));
+    let secret = secret.map_err(|reason| {
+        transient(format!("cannot decrypt the password of store {name}: {reason}"))
+    })?;
+    // The parser's message could quote the secret.
+    let secret = serde_json::from_slice(&secret).map_err(|_| {
+        permanent(format!("the password of store {name} is unreadable; set it again"))
+    })?;
+
+    Ok(StoreAccess {
+        url: row.url.clone(),
+        secret,
+        repository: Some(row.repository.clone()),
+        append_only: row.append_only,
+        damaged_files: row.records.damaged_files.clone(),
+        as_of_wall_ms: row.as_of_wall_ms,
+    })
 }
 
 /// The path of an image's file in a backup.

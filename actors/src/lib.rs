@@ -20,6 +20,7 @@ mod absence;
 mod background;
 mod backup;
 pub mod backup_program;
+mod capture;
 mod child;
 mod context;
 mod disk;
@@ -55,7 +56,8 @@ mod zones;
 
 pub use absence::{StopReason, announce_absence};
 pub use background::compute_urgently;
-pub use backup::backup_revision;
+pub use backup::{FileReplies, FileSessions, backup_revision};
+pub use capture::Capture;
 pub use child::spawn_unprotected;
 pub use context::{
     Clouds, Connection, DiskAgents, FencingAgent, FormerGuard, LeaseRemaining, LocalHost,

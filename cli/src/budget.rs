@@ -73,7 +73,7 @@ pub(crate) fn describe(budget: &v1::Budget) -> String {
             .map(format_cents);
     let limit = budget.budget_micros.map(|limit| format!(" of {}", format_cents(limit)));
     format!(
-        "{taken}{} {} are taken until {} ({spent} are spent), and {next} in {}",
+        "{taken}{} {} are committed until {} ({spent} are spent), and {next} in {}",
         limit.unwrap_or_default(),
         plain(&budget.currency),
         when::local(&budget.ends_at),
@@ -107,7 +107,7 @@ fn excess(budget: &v1::Budget) -> Option<String> {
     ];
     let (taken, month, result) = months.into_iter().find(|(taken, ..)| *taken > limit)?;
     Some(format!(
-        "the budget of {} is below the {} that are taken in {month}; no VM is stopped, but {result}",
+        "the budget of {} is below the {} that are committed in {month}; no VM is stopped, but {result}",
         owner(budget),
         format_cents(taken)
     ))
@@ -151,8 +151,8 @@ mod tests {
         for (limit, expected) in [
             (None, None),
             (Some(30), None),
-            (Some(29), Some("below the 30.00 that are taken in January")),
-            (Some(9), Some("below the 10.00 that are taken in this month")),
+            (Some(29), Some("below the 30.00 that are committed in January")),
+            (Some(9), Some("below the 10.00 that are committed in this month")),
         ] {
             let found = excess(&v1::Budget {
                 project: "shop".to_owned(),

@@ -224,11 +224,14 @@ impl Command {
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
     }
 
-    /// Whether the command waits for work in a backup store, at a standby site or at a cloud, which can take hours.
+    /// Whether the command waits for work that can take hours: in a backup store, at a standby site, at a cloud, or with
+    /// all memory of a guest.
     pub(crate) fn waits_for_long_work(&self) -> bool {
         matches!(self, Command::Backup(verb) if verb.copies_disks())
             || matches!(self, Command::Store(verb) if verb.runs_job())
             || matches!(self, Command::Vm(vm::Verb::Migrate { flags, .. }) if flags.cloud.is_used())
+            || matches!(self, Command::Vm(vm::Verb::Suspend(_)))
+            || matches!(self, Command::Snapshot(snapshot::Verb::Create { memory: true, .. }))
             || matches!(self, Command::Standby(verb) if verb.starts_vms())
             || matches!(self, Command::Recovery(action) if action.restores_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
@@ -246,6 +249,7 @@ impl Command {
             self,
             Command::Top(_)
                 | Command::Vm(vm::Verb::Console { .. } | vm::Verb::Ssh(_) | vm::Verb::Cp(_))
+                | Command::Backup(backup::Verb::Cp(_))
                 | Command::Lock(lock::Verb::Run { .. })
                 | Command::Provider(provider::Verb::Check(_))
         )

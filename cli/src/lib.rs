@@ -21,6 +21,7 @@ mod loss;
 mod manifest;
 mod metrics;
 mod output;
+mod partial_file;
 mod pem;
 mod price;
 mod progress;

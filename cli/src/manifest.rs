@@ -247,9 +247,12 @@ fn merged_spec(
         for (name, value) in defaults {
             spec.entry(name).or_insert(value);
         }
-        // The cluster keeps limits that a spec omits.
+        // The cluster keeps the limits and the delay that a spec omits.
         if old.is_some_and(|old| old.disk_limits.is_some()) {
             spec.entry("diskLimits").or_insert(json!({}));
+        }
+        if old.is_some_and(|old| old.start_delay_seconds.is_some()) {
+            spec.entry("startDelaySeconds").or_insert(json!(0));
         }
         // Setting one form of user data clears the other.
         for (one, other) in [("userData", "userDataBytes"), ("userDataBytes", "userData")] {

@@ -60,6 +60,8 @@ pub(crate) struct Column {
     /// The column's name in tables.
     pub(crate) title: &'static str,
     pub(crate) wide: bool,
+    /// Whether tables have it only on request. See [`figure`].
+    pub(crate) is_figure: bool,
     pub(crate) cell: fn(&Value) -> String,
 }
 
@@ -72,12 +74,26 @@ impl Column {
 
 /// Returns a column that every table format shows.
 pub(crate) const fn column(header: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { header, title: header, wide: false, cell }
+    Column { header, title: header, wide: false, is_figure: false, cell }
 }
 
 /// Returns a column that `-o wide` shows, but not the default table.
 pub(crate) const fn wide(header: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { header, title: header, wide: true, cell }
+    Column { header, title: header, wide: true, is_figure: false, cell }
+}
+
+/// Returns a column with a bare number, which a spreadsheet can sum. Its header has the unit. Only CSV and `--columns`
+/// show it.
+pub(crate) const fn figure(header: &'static str, cell: fn(&Value) -> String) -> Column {
+    Column { header, title: header, wide: true, is_figure: true, cell }
+}
+
+/// Formats millionths as a bare number.
+pub(crate) fn amount(row: &Value, path: &str) -> String {
+    at(row, path).parse().map_or_else(
+        |_| "-".to_owned(),
+        |micros: u64| format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000),
+    )
 }
 
 /// Returns the columns, with `header` shown even without `-o wide` if `is_shown`.
@@ -294,8 +310,11 @@ impl Output {
     /// Returns the columns that the format and `--columns` select.
     fn shown<'a>(&self, columns: &'a [Column]) -> Result<Vec<&'a Column>> {
         if self.columns.is_empty() {
-            let all = matches!(self.format, Format::Wide | Format::Csv);
-            return Ok(columns.iter().filter(|column| all || !column.wide).collect());
+            let is_shown = |column: &&Column| {
+                self.format == Format::Csv
+                    || !column.is_figure && (self.format == Format::Wide || !column.wide)
+            };
+            return Ok(columns.iter().filter(is_shown).collect());
         }
         let named = |name: &String| {
             let is_named = |it: &str| it.eq_ignore_ascii_case(name.trim());

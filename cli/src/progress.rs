@@ -39,6 +39,23 @@ impl Drop for TransferBar {
     }
 }
 
+/// Shows that a step of unknown length is running, until it is dropped.
+pub(crate) struct Spinner(ProgressBar);
+
+impl Spinner {
+    pub(crate) fn start(what: &str) -> Spinner {
+        let spinner = ProgressBar::new_spinner().with_message(what.to_owned());
+        spinner.enable_steady_tick(Duration::from_millis(100));
+        Spinner(spinner)
+    }
+}
+
+impl Drop for Spinner {
+    fn drop(&mut self) {
+        self.0.finish_and_clear();
+    }
+}
+
 /// This command's unfinished operations: a message for each, by id.
 #[derive(Default)]
 pub(crate) struct PendingOperations(Mutex<BTreeMap<String, String>>);

@@ -20,6 +20,8 @@ pub(crate) const ENCRYPTION: u32 = domain::Feature::Encryption.protocol();
 pub(crate) const ANY_GUEST: u32 = domain::Feature::AnyGuest.protocol();
 /// The first protocol with maintenance, the audit trail and grants.
 pub(crate) const UPKEEP: u32 = domain::Feature::Upkeep.protocol();
+/// The first protocol whose nodes all read files in backups, and any disk of a snapshot.
+pub(crate) const BACKUP_FILES: u32 = 8;
 /// The first protocol whose state records a theft.
 pub(crate) const THEFTS: u32 = domain::Feature::Thefts.protocol();
 
@@ -58,6 +60,11 @@ impl Session {
         {
             return self.ensure_disk_limits().await;
         }
+        if specs.iter().any(|spec| spec.start_delay_seconds.unwrap_or(0) > 0) {
+            return self
+                .ensure_protocol("--start-after", domain::Feature::StartDelays.protocol())
+                .await;
+        }
         if let Some(option) = specs.iter().copied().find_map(hardware_option) {
             return self.ensure_protocol(option, ANY_GUEST).await;
         }
@@ -74,7 +81,7 @@ fn hardware_option(spec: &v1::VmSpec) -> Option<&'static str> {
         ("--os windows", spec.os == "windows"),
         ("--cdrom", !spec.cdroms.is_empty()),
         ("--device", !spec.devices.is_empty()),
-        ("--machine-type", !spec.machine_type.is_empty()),
+        ("--qemu-machine", !spec.machine_type.is_empty()),
         ("--hardware-version", spec.hardware_version > 1),
         ("--cpu baseline", spec.cpu == domain::vm::CPU_BASELINE),
         ("--clock-zone", !spec.time_zone.is_empty()),

@@ -155,6 +155,11 @@ pub(crate) fn check_cancelled(alive: &Weak<()>) -> std::io::Result<()> {
     }
 }
 
+/// The SHA-256 of a file, in hexadecimal.
+pub(crate) fn sha256(path: &Path, alive: &Weak<()>) -> std::io::Result<String> {
+    Ok(hash(&mut File::open(path)?, false, alive)?.sha256())
+}
+
 fn hash(file: &mut File, wants_sha512: bool, alive: &Weak<()>) -> std::io::Result<Hashers> {
     let (mut hashers, mut chunk) = (Hashers::default(), vec![0; 1 << 20]);
     hashers.wants_sha512 = wants_sha512;

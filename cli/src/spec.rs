@@ -92,6 +92,18 @@ pub struct SpecFlags {
     /// Fail over only after this VM; repeat for more. Empty for none.
     #[arg(long, value_name = "VM", help_heading = "Lifetime and failover")]
     failover_after: Vec<String>,
+    /// Start the guest, and fail over, only after this VM runs; repeat for more. Empty for none. A VM that is stopped is
+    /// not waited for.
+    #[arg(
+        long,
+        value_name = "VM",
+        conflicts_with = "failover_after",
+        help_heading = "Lifetime and failover"
+    )]
+    start_after: Vec<String>,
+    /// How long the VMs of --start-after must have run: seconds, or with a unit as in 2m. Default: 10s.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Lifetime and failover")]
+    start_delay: Option<u32>,
     /// Whether to refuse to delete the VM.
     #[arg(long, value_name = "BOOL", help_heading = "Lifetime and failover")]
     deletion_protection: Option<bool>,
@@ -172,6 +184,35 @@ pub(crate) fn set<T>(field: &mut T, value: Option<T>) {
     if let Some(value) = value {
         *field = value;
     }
+}
+
+/// Sets the VMs that come before this one. With a delay, that holds for every start.
+fn set_order(
+    spec: &mut v1::VmSpec,
+    failover_after: Vec<String>,
+    start_after: Vec<String>,
+    delay_s: Option<u32>,
+) -> Result<()> {
+    const DEFAULT_DELAY_S: u32 = 10;
+
+    let default = (!start_after.is_empty()).then_some(DEFAULT_DELAY_S);
+    let earlier = [failover_after, start_after].concat();
+    if !earlier.is_empty() {
+        spec.failover_after = earlier;
+        spec.failover_after.retain(|vm| !vm.is_empty());
+    }
+
+    // The API takes 0 for no order at all, which is not what somebody means who wants no delay.
+    let delay_s = delay_s.map(|seconds| seconds.max(1));
+    if spec.failover_after.is_empty() {
+        let text =
+            "--start-delay counts from the start of another VM; name that with --start-after";
+        anyhow::ensure!(delay_s.is_none(), Exit::Usage(text.to_owned()));
+        spec.start_delay_seconds = None;
+    } else {
+        spec.start_delay_seconds = delay_s.or(spec.start_delay_seconds).or(default);
+    }
+    Ok(())
 }
 
 impl RentFlags {
@@ -265,10 +306,7 @@ impl SpecFlags {
         set(&mut spec.run_policy, self.run_policy);
         set(&mut spec.failover, self.failover);
         spec.failover_priority = self.failover_priority.or(spec.failover_priority);
-        if !self.failover_after.is_empty() {
-            spec.failover_after = self.failover_after;
-            spec.failover_after.retain(|vm| !vm.is_empty());
-        }
+        set_order(spec, self.failover_after, self.start_after, self.start_delay)?;
         set(&mut spec.deletion_protection, self.deletion_protection);
         set(&mut spec.until, self.until);
         set(&mut spec.host, self.host);

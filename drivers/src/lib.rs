@@ -276,6 +276,11 @@ pub trait Driver: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Whether the driver has [`Capability::SavedMemory`]. Only [`Driver::lacks`] reads it.
+    fn saves_memory(&self) -> bool {
+        false
+    }
+
     /// Whether the driver has [`Capability::Hardware`]. Only [`Driver::lacks`] reads it.
     fn has_new_hardware(&self) -> bool {
         false
@@ -308,6 +313,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Encryption => self.encryption().is_err(),
             Capability::ListDisks => self.listing().is_err(),
             Capability::RateLimits => !self.has_rate_limits(),
+            Capability::SavedMemory => !self.saves_memory(),
             Capability::Networks => !self.has_networks(),
             Capability::Hardware | Capability::Hotplug => !self.has_new_hardware(),
             // These depend on the host's software, not on the driver.

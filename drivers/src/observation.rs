@@ -30,7 +30,7 @@ pub struct Observation {
     pub starts: u32,
     /// The number of completed changes to disks and NICs.
     pub applied_changes: u32,
-    /// The newest snapshot layer that was created with the guest's file systems frozen.
+    /// The newest snapshot layer that was created with the guest's file systems frozen, or with its memory saved.
     pub frozen_layer: Layer,
     /// Why the guest is paused, if no call paused it.
     pub halt_reason: Option<HaltReason>,

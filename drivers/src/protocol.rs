@@ -142,6 +142,7 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
         nics: launch.spec.nics.iter().map(|nic| Nic::on(nic.network.clone())).collect(),
         publish: BTreeSet::new(),
         disk_limits: DiskLimits::default(),
+        start_delay_s: 0,
         ..VmSpec::clone(&launch.spec)
     };
     let image = Image {

@@ -66,3 +66,13 @@ pub use san::{SanHost, is_possible as san_is_possible};
 pub use seed::seed;
 pub use simulated_cloud::{SimulatedCloud, VENDORS, Vendor, VendorRegion};
 pub use watchdog::Watchdog;
+
+/// The variables with which guestfish uses the appliance of `lab/guestfish`. It is emulated, like the labs' guests.
+#[must_use]
+pub fn guestfish_environment() -> [(&'static str, String); 2] {
+    let appliance = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/guestfish");
+    [
+        ("LIBGUESTFS_PATH", appliance.to_owned()),
+        ("LIBGUESTFS_BACKEND_SETTINGS", "force_tcg".to_owned()),
+    ]
+}

@@ -120,6 +120,7 @@ impl Node {
         command.env("NOVACRON_TEST_PANICS", self.panic_trigger());
         command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_MACHINE_GRACE_S);
         command.env("NOVACRON_TEST_REFUSED_S", REFUSED_CREDENTIALS_GRACE_S);
+        command.envs(crate::guestfish_environment());
         // Benchmarks are optimised, and measure the priorities that users get.
         if cfg!(debug_assertions) {
             command.env("NOVACRON_TEST_NORMAL_PRIORITY", "1");

@@ -112,6 +112,10 @@ pub struct Api {
     pub(crate) backup_permits: Arc<tokio::sync::Semaphore>,
     /// Opens backup stores.
     pub(crate) backup_program: Arc<actors::backup_program::BackupProgram>,
+    /// Reads the files in backups.
+    pub(crate) file_sessions: Arc<actors::FileSessions>,
+    /// Limits the VMs that are being copied into images.
+    pub(crate) capture_permits: Arc<tokio::sync::Semaphore>,
     /// Cache of converted events, shared by all watchers.
     pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.

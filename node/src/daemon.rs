@@ -153,6 +153,11 @@ impl Daemon {
             usage_permits: Arc::new(Semaphore::new(2)),
             receivers: receivers.clone(),
             backup_program: backup_program.clone(),
+            file_sessions: Arc::new(actors::FileSessions::new(
+                backup_program.clone(),
+                secrets.clone(),
+            )),
+            capture_permits: Arc::new(Semaphore::new(2)),
             monitor: monitor.clone(),
             group_loads: group_loads.clone(),
             directory: options.directory.clone(),

@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use domain::{
     State,
     host::{Capacity, Host},
+    instance::Role,
     name::Name,
 };
 
@@ -63,9 +64,17 @@ pub fn machines(state: &State) -> impl Iterator<Item = &Host> {
 /// Returns the allocation on the cluster's own hosts.
 #[must_use]
 pub fn allocated(state: &State) -> Capacity {
-    machines(state)
-        .map(|host| state.allocated_on(host.id))
-        .fold(Capacity::default(), Capacity::plus)
+    machines(state).map(|host| allocated_on(state, host)).fold(Capacity::default(), Capacity::plus)
+}
+
+/// A lost host keeps the instances of the VMs that have failed over. These count where they run now.
+fn allocated_on(state: &State, host: &Host) -> Capacity {
+    if host.is_reachable() {
+        return state.allocated_on(host.id);
+    }
+
+    let active = state.instances_on(host.id).filter(|instance| instance.role == Role::Active);
+    active.map(|instance| instance.allocated).fold(Capacity::default(), Capacity::plus)
 }
 
 /// Adds up the hosts. One that takes no new VMs counts only with what is allocated on it.
@@ -82,7 +91,7 @@ pub fn totals(state: &State, what_if: &WhatIf) -> Result<Totals, WhatIfError> {
         hosts.remove(hosts.iter().position(has_size).ok_or(WhatIfError::TooFewHosts(removed))?);
     }
     let size_and_free = |host: &&Host| {
-        let used = state.allocated_on(host.id);
+        let used = allocated_on(state, host);
         let size =
             if host.is_schedulable() || host.is_on_standby() { host.allocatable() } else { used };
         (size, size.minus(used))

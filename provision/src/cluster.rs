@@ -76,7 +76,7 @@ impl<'a> Cluster<'a> {
 
     /// Sends a request. While its VM is busy, it waits for up to `timeout`.
     async fn exchange(&self, call: &Call, fields: Values, timeout: Duration) -> Result<Value> {
-        self.ensure_disk_limits_are_known(&fields).await?;
+        self.ensure_fields_are_known(&fields).await?;
 
         let method = &call.method;
         let request = DynamicMessage::deserialize(method.input(), Value::Object(fields));
@@ -91,8 +91,8 @@ impl<'a> Cluster<'a> {
         Ok(to_json(&DynamicMessage::decode(method.output(), response.await?)?))
     }
 
-    /// Refuses a request with disk limits until all nodes understand them. An older node would ignore them.
-    async fn ensure_disk_limits_are_known(&self, fields: &Values) -> Result<()> {
+    /// Refuses a request with disk limits or a start delay until all nodes understand them. An older node would ignore them.
+    async fn ensure_fields_are_known(&self, fields: &Values) -> Result<()> {
         const SINCE: u32 = 8;
 
         let spec = get(fields, "spec");
@@ -103,9 +103,13 @@ impl<'a> Cluster<'a> {
                 .as_object()
                 .is_some_and(|rates| rates.values().any(|rate| !rate.is_null() && *rate != 0))
         };
-        if !places.into_iter().any(has_limit) {
+        let what = if places.into_iter().any(has_limit) {
+            "a disk limit"
+        } else if spec["start_delay_seconds"].as_u64().is_some_and(|seconds| seconds > 0) {
+            "a start delay"
+        } else {
             return Ok(());
-        }
+        };
 
         let request = v1::GetClusterRequest::default();
         let cluster = self.client().call(request, async |channel, request| {
@@ -114,7 +118,7 @@ impl<'a> Cluster<'a> {
         let protocol = cluster.await?.protocol_version;
         if protocol < SINCE {
             let message = format!(
-                "a disk limit needs protocol {SINCE}, and the cluster uses {protocol}; upgrade all nodes first"
+                "{what} needs protocol {SINCE}, and the cluster uses {protocol}; upgrade all nodes first"
             );
             return Err(Invalid(message).into());
         }

@@ -89,5 +89,5 @@ test("the overview agrees with the other pages", async () => {
   await row(page, "Zones of providers", "cloud-us-1a").waitFor();
   await page.goto(browser.address);
   await page.getByRole("heading", { name: "6 VMs have no recent backup", level: 2 }).waitFor();
-  await page.getByRole("heading", { name: /of the budget is taken: shop$/, level: 2 }).waitFor();
+  await page.getByRole("heading", { name: /of the budget is committed: shop$/, level: 2 }).waitFor();
 });

@@ -54,7 +54,7 @@ pub(super) async fn attempt(
         return Err(Setback::Obsolete);
     }
     // A restored cluster gets its secrets when an admin unlocks them, however late that is.
-    if let Err(failure) = context.access(state, store)
+    if let Err(failure) = super::access(&*context.secrets, state, store)
         && failure.kind == FailureKind::Transient
     {
         return Err(Setback::Busy(failure.message));

@@ -215,7 +215,7 @@ impl StoreWorker {
                 let source = row.stores(CopyState::Complete).next().ok_or_else(|| {
                     permanent("no store has it intact; repair it with restic, or delete it")
                 })?;
-                let from = Box::new(self.context.access(state, source)?);
+                let from = Box::new(super::access(&*self.context.secrets, state, source)?);
                 let policy =
                     row.manifest.policy.as_ref().and_then(|it| state.backup_policies.get(it));
                 let bandwidth_mib_s = policy.map_or(0, |policy| policy.rules.bandwidth_mib_s);

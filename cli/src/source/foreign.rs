@@ -30,6 +30,7 @@ use extent::Extent;
 pub(crate) use folder::{DiskFile, Folder};
 use format::Format;
 pub(crate) use manifest::Manifest;
+pub(crate) use qemu_img::{ensure_qemu_img, export_disk};
 pub(crate) use reader::{BLOCK_BYTES, Reader};
 
 /// Converts a disk to qcow2; `None` if nodes accept the file unchanged. `check_cancelled` is polled, and its error

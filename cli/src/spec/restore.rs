@@ -35,7 +35,12 @@ pub(crate) struct RestoreFlags {
     #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
     /// QEMU's machine type; empty for the newest that all hosts have.
-    #[arg(long, value_name = "TYPE", help_heading = "Hardware")]
+    #[arg(
+        long = "qemu-machine",
+        alias = "machine-type",
+        value_name = "TYPE",
+        help_heading = "Hardware"
+    )]
     machine_type: Option<String>,
     /// Devices of the host, as in `vm create`. 0 removes a kind.
     #[arg(long = "device", value_name = "KIND=N", value_parser = parse_devices, help_heading = "Hardware")]
@@ -55,7 +60,7 @@ pub(crate) struct RestoreFlags {
     /// Set a host label rule with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
     #[arg(long = "host-label", value_name = "KEY=VALUE", help_heading = "Placement")]
     host_labels: Vec<String>,
-    /// Drop the rules for affinity and anti-affinity, and the order of failover.
+    /// Drop the rules for affinity and anti-affinity, and the start order.
     #[arg(long, help_heading = "Placement")]
     no_affinity: bool,
     #[command(flatten)]
@@ -76,6 +81,7 @@ impl RestoreFlags {
         }
         if self.no_affinity {
             spec.failover_after.clear();
+            spec.start_delay_seconds = None;
             if let Some(rules) = &mut spec.placement {
                 rules.near.clear();
                 rules.apart_from.clear();

@@ -29,11 +29,14 @@ fn flags_can_clear_fields() {
         ..Default::default()
     };
     type Take = fn(&mut v1::VmSpec);
-    let taken: [(&[&str], Take); 10] = [
+    let taken: [(&[&str], Take); 13] = [
         (&[], |_| ()),
         (&["--nic", "none"], |spec| spec.nics.clear()),
         (&["--publish", "none"], |spec| spec.publish.clear()),
         (&["--failover-after", ""], |spec| spec.failover_after.clear()),
+        (&["--start-after", ""], |spec| spec.failover_after.clear()),
+        (&["--start-after", "db"], |spec| spec.start_delay_seconds = Some(10)),
+        (&["--start-delay", "2m"], |spec| spec.start_delay_seconds = Some(120)),
         (&["--label", "app.kubernetes.io/name-", "--label", "none-"], |spec| spec.labels.clear()),
         (&["--near", "app-"], |spec| spec.placement = Some(v1::PlacementRules::default())),
         (&["--rent", "none"], |spec| spec.rent = None),

@@ -41,7 +41,7 @@ pub use saving::{Baseline, Saving, SavingEnd};
 pub(crate) use saving_rates::{
     convert_savings, recheck_savings, reconcile_saving, reprice_savings,
 };
-pub(crate) use upkeep::{project_deleted, subject_changed, tick, vm_changed};
+pub(crate) use upkeep::{forget_vm, project_deleted, subject_changed, tick, vm_changed};
 
 use serde::{Deserialize, Serialize};
 

@@ -133,7 +133,8 @@ pub fn device_refusal(state: &State, vm: &Vm, host: &Host, planned: Planned) -> 
 
 /// Refuses a new or changed VM that asks for more devices than its project may have. Every quota starts at 0.
 pub(crate) fn check_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let (project, old) = (&vm.project, state.vms.get(&vm.id));
+    let project = &vm.project;
+    let old = state.vms.get(&vm.id).filter(|old| old.project == *project);
     for (kind, count) in &vm.spec.devices {
         let instance = state.instance_of(vm.id).map(|it| &**it);
         if old.is_some_and(|old| *count <= held(old, instance, kind)) {
@@ -164,12 +165,11 @@ pub(crate) fn after_change(state: &State, instance: &Instance, desired: &VmSpec)
 }
 
 /// Refuses a VM whose guest has a device: the device's state cannot be copied.
-pub(crate) fn ensure_none_in_use(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_none_in_use(state: &State, vm: &Vm, effect: &str) -> Result<(), Rejected> {
     let guest = state.instance_of(vm.id).filter(|instance| instance.phase.is_in_memory());
     let Some(kind) = guest.and_then(|guest| guest.spec.devices.keys().next()) else {
         return Ok(());
     };
-    let message =
-        format!("VM {} has device {kind} of its host, and moves only while it is stopped", vm.name);
+    let message = format!("VM {} has device {kind} of its host, and {effect}", vm.name);
     Err(Rejected::new(Reason::VmState, message))
 }

@@ -17,7 +17,7 @@ mod removal;
 mod work;
 
 pub use copies::{Copies, DiskMove, Opener};
-pub use desired::{AttachedVolume, CloneSource, DesiredDisks, Rollback};
+pub use desired::{AttachedVolume, CloneSource, DesiredDisks, MemoryTask, MemoryUse, Rollback};
 pub use files::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
 pub use id::DiskId;
 pub use layer::Layer;

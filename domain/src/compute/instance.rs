@@ -207,7 +207,7 @@ pub struct Instance {
     /// The number of finished changes to its disks and NICs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
-    /// The newest layer of its disks that began with the guest's file systems frozen.
+    /// The newest layer of its disks that began with the guest's file systems frozen, or with its memory saved.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
     /// How its guest last ended.

@@ -6,7 +6,9 @@
 mod automatic;
 mod command;
 mod decide;
+mod memory;
 mod volumes;
+mod wake;
 
 pub use automatic::Purpose;
 pub(crate) use automatic::{dated_name, release, release_for_backups};
@@ -16,7 +18,13 @@ pub(crate) use decide::{
     check_limits, ensure_no_rollback, expire, keep_replaced, put_for_next_change, remove,
     remove_all, take,
 };
+pub use memory::Memory;
+pub(crate) use memory::{ensure_no_plain_memory, reconcile_memory};
 pub use volumes::RollbackCoverage;
+pub use wake::Wake;
+pub(crate) use wake::{
+    ensure_migratable, ensure_not_suspended, guest_has_run, host_refusal, set_wake,
+};
 
 use std::sync::Arc;
 
@@ -76,6 +84,9 @@ pub struct Snapshot {
     /// Its VM and volumes, as far as their disks were found without `layer` after a restore. Since protocol 8.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_from: Vec<DiskOwner>,
+    /// The memory that its guest had. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<Memory>,
     /// Lease time (the cluster's clock) at which it is deleted, milliseconds; 0 for never. Applies only once the
     /// snapshot is taken.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]

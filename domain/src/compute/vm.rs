@@ -34,6 +34,7 @@ mod restore_desired;
 mod restored;
 mod selector;
 mod spec;
+mod start_order;
 mod unplaceable;
 mod update;
 mod user_data;
@@ -246,6 +247,9 @@ pub struct Vm {
     /// The label of the keys that its disk has brought along to a rented machine. Since protocol 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tunnel_keys: Option<Box<crate::network::KeyLabel>>,
+    /// The saved memory from which its next start continues the guest. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wake: Option<Box<crate::snapshot::Wake>>,
     /// Why no host takes it, when none does.
     #[serde(default)]
     pub placement_failure: Option<String>,

@@ -31,7 +31,7 @@ use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Feature, Revision, State,
+    Draft, Feature, Revision, State,
     disk::{self, Copies, CopyLocation, DiskPlace, Layer},
     host::{Capability, Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
@@ -121,6 +121,9 @@ pub struct Volume {
     /// The id from which a restored volume has its serial number. Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_id: Option<VolumeId>,
+    /// The VM in whose snapshot it holds the guest's memory. It is deleted with that snapshot. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_of: Option<VmId>,
     /// Wall time of creation, Unix milliseconds.
     pub created_wall_ms: u64,
     /// The entry that changed it last; its etag.
@@ -133,6 +136,38 @@ pub(crate) fn serial(id: VolumeId) -> String {
 }
 
 impl Volume {
+    /// Creates the row of an empty volume that has no place yet.
+    pub(crate) fn new(
+        draft: &Draft,
+        id: VolumeId,
+        project: Name,
+        name: Name,
+        size_mib: u32,
+    ) -> Volume {
+        Volume {
+            id,
+            project,
+            name,
+            size_mib,
+            pool: None,
+            encrypt: false,
+            place: None,
+            copies: Copies::default(),
+            second_copy: None,
+            created: false,
+            attached: None,
+            delete_with_vm: false,
+            read_only: false,
+            deleting: false,
+            retention: None,
+            project_deleted: false,
+            first_id: None,
+            memory_of: None,
+            created_wall_ms: draft.wall_ms(),
+            revision: Revision::ZERO,
+        }
+    }
+
     /// The id from which it has its serial number now, if that is not its own.
     #[must_use]
     pub fn serial_id(&self) -> Option<VolumeId> {

@@ -74,18 +74,20 @@ impl State {
     /// limited to posting a load.
     pub fn rights_of(&self, principal: &Principal, wall_ms: u64) -> Result<Rights, Rejected> {
         match self.credential_of(principal) {
-            Some(credential) if credential.is_valid(wall_ms) => match &credential.only {
-                Some(Only::Load(group)) => {
-                    let message =
-                        format!("the credential may only post the load of VM group {group}");
-                    Err(Rejected::new(Reason::PermissionDenied, message))
+            Some(credential) if credential.is_valid(wall_ms) && !credential.is_invitation() => {
+                match &credential.only {
+                    Some(Only::Load(group)) => {
+                        let message =
+                            format!("the credential may only post the load of VM group {group}");
+                        Err(Rejected::new(Reason::PermissionDenied, message))
+                    }
+                    only => Ok(Rights {
+                        role: credential.role,
+                        scope: credential.scope.clone(),
+                        grant: only.as_ref().and_then(Only::grant).cloned(),
+                    }),
                 }
-                only => Ok(Rights {
-                    role: credential.role,
-                    scope: credential.scope.clone(),
-                    grant: only.as_ref().and_then(Only::grant).cloned(),
-                }),
-            },
+            }
             Some(credential) if credential.login.is_some() => {
                 let message = "you are not signed in any more; sign in again";
                 Err(Rejected::new(Reason::Unauthenticated, message))

@@ -40,7 +40,7 @@ pub(crate) fn public_fields(kind: &str) -> &'static [&'static str] {
             "desired", "schedule", "spec.vcpus", "spec.memory_mib", "spec.image", "spec.disks", "spec.pool",
             "spec.encrypt", "spec.nics", "spec.firmware", "spec.disk_bus", "spec.run_policy", "spec.failover",
             "spec.failover_after", "spec.deletion_protection", "spec.host", "spec.labels", "spec.placement",
-            "spec.publish", "spec.cdroms", "spec.devices", "spec.disk_limits",
+            "spec.publish", "spec.cdroms", "spec.devices", "spec.disk_limits", "spec.start_delay_s",
         ],
         "credential" => &["role", "scope", "only", "expires_wall_ms"],
         "member" => &["role", "grant"],

@@ -106,6 +106,7 @@ impl ClusterInit {
             node: None,
             only: None,
             revision: Revision::ZERO,
+            invited_until_wall_ms: 0,
         }
     }
 

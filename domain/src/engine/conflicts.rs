@@ -31,6 +31,8 @@ pub enum Act {
     Schedule,
     /// Rename it.
     Rename,
+    /// Move it to another project.
+    ChangeProject,
     /// Change anything in its spec.
     Update,
     /// Change more than its labels and its description.
@@ -51,6 +53,12 @@ pub enum Act {
     Encrypt,
     /// Take a snapshot, or roll back to one.
     Snapshot,
+    /// Roll back to a snapshot.
+    RollBack,
+    /// Take a snapshot with the guest's memory.
+    SaveMemory,
+    /// Suspend the guest.
+    Suspend,
     /// Delete a snapshot.
     DeleteSnapshot,
     /// Delete a snapshot that only this passive copy has.
@@ -114,6 +122,10 @@ pub enum Condition {
     UnknownUser,
     /// It is the machine of a rented host.
     HostMachine,
+    /// Its next start continues its guest from saved memory.
+    Suspended,
+    /// One of its snapshots has memory that is not encrypted.
+    PlainMemory,
 }
 
 variants!(Act: ALL);
@@ -128,40 +140,83 @@ impl Act {
     pub const fn blockers(self) -> &'static [Condition] {
         use Condition::{
             Advice, Busy, Devices, DiskMove, Handover, HostMachine, InTransit, Member, Migration,
-            Passive, Rehearsal, Replaceable, Replicated, Rollback, UnableHost, UnknownUser,
-            Unplaced,
+            Passive, PlainMemory, Rehearsal, Replaceable, Replicated, Rollback, Suspended,
+            UnableHost, UnknownUser, Unplaced,
         };
         match self {
-            Act::Power | Act::Rename | Act::ChangeVolume => {
-                &[HostMachine, Passive, Rehearsal, Busy]
-            }
+            Act::Power | Act::Rename => &[HostMachine, Passive, Rehearsal, Busy],
+            Act::ChangeVolume => &[HostMachine, Passive, Rehearsal, Busy, Suspended],
+            Act::ChangeProject => &[
+                HostMachine,
+                Passive,
+                Rehearsal,
+                Busy,
+                Advice,
+                InTransit,
+                DiskMove,
+                Rollback,
+                Member,
+                UnknownUser,
+                Suspended,
+            ],
             Act::Kill => &[HostMachine],
             Act::Pause => &[Passive, Rehearsal, Busy, UnableHost, Replaceable],
-            Act::Schedule | Act::ChangeSpec | Act::Rebuild => &[HostMachine, Member],
-            Act::RemoteMigrate => &[HostMachine, Member, UnknownUser],
+            Act::Schedule | Act::ChangeSpec => &[HostMachine, Member],
+            Act::Rebuild => &[HostMachine, Member, Suspended],
+            Act::RemoteMigrate => &[HostMachine, Member, UnknownUser, Suspended],
             Act::Update => &[HostMachine, Passive, Rehearsal, InTransit],
             // The target of a move in progress was checked against the old spec.
-            Act::Resize => &[Migration],
+            Act::Resize => &[Migration, Suspended],
             Act::ChangePlaces => &[Migration, Advice, DiskMove],
-            Act::Reconfigure | Act::MoveDisks | Act::DeleteSnapshot | Act::Advise => {
-                &[HostMachine, Passive, Rehearsal, Busy, DiskMove]
+            Act::Reconfigure | Act::MoveDisks | Act::Advise => {
+                &[HostMachine, Passive, Rehearsal, Busy, DiskMove, Suspended]
             }
+            Act::DeleteSnapshot => &[HostMachine, Passive, Rehearsal, Busy, DiskMove],
             // Updates would add encrypted layers to its plain text.
-            Act::Encrypt => &[Replicated],
+            Act::Encrypt => &[Replicated, PlainMemory],
             // A rollback would restore the volume too, without a snapshot of its present data.
             Act::AttachVolume => {
-                &[Passive, Rehearsal, Busy, Replaceable, Unplaced, UnableHost, Rollback]
+                &[Passive, Rehearsal, Busy, Replaceable, Unplaced, UnableHost, Rollback, Suspended]
             }
             Act::Snapshot => &[Passive, Rehearsal, Busy, DiskMove, Unplaced, UnableHost, Rollback],
+            Act::RollBack => &[Suspended],
+            Act::SaveMemory => &[
+                Passive, Rehearsal, Busy, DiskMove, Unplaced, UnableHost, Rollback, Devices,
+                Suspended,
+            ],
+            Act::Suspend => &[
+                HostMachine,
+                Passive,
+                Rehearsal,
+                Busy,
+                InTransit,
+                DiskMove,
+                Unplaced,
+                UnableHost,
+                Rollback,
+                Replaceable,
+                Devices,
+                Suspended,
+            ],
             Act::DeleteDivergedSnapshot => &[Busy, DiskMove],
             Act::Clone => &[DiskMove],
-            Act::Restore => &[Passive, Rehearsal, Busy, DiskMove, Rollback, UnknownUser],
+            Act::Restore => &[Passive, Rehearsal, Busy, DiskMove, Rollback, UnknownUser, Suspended],
             Act::RestoreInPlace => &[Member],
             // A passive copy must not block the drain of its host.
-            Act::Migrate => &[HostMachine, Busy, InTransit, DiskMove, Devices, UnknownUser],
-            Act::CloudMigrate => {
-                &[HostMachine, Passive, Rehearsal, Busy, InTransit, Member, Devices, UnknownUser]
+            Act::Migrate => {
+                &[HostMachine, Busy, InTransit, DiskMove, Devices, UnknownUser, Suspended]
             }
+            Act::CloudMigrate => &[
+                HostMachine,
+                Passive,
+                Rehearsal,
+                Busy,
+                InTransit,
+                Member,
+                Devices,
+                UnknownUser,
+                Suspended,
+            ],
             Act::Activate => &[InTransit],
             Act::Delete => &[HostMachine, Handover],
         }
@@ -181,6 +236,9 @@ impl Act {
         if condition == Condition::HostMachine {
             return Some(Feature::RentedHosts);
         }
+        if matches!(condition, Condition::Suspended | Condition::PlainMemory) {
+            return Some(Feature::SavedMemory);
+        }
         LATER.iter().find(|it| (it.0, it.1) == (self, condition)).map(|it| it.2)
     }
 
@@ -189,6 +247,7 @@ impl Act {
     const fn remedy_for_member(self) -> &'static str {
         match self {
             Act::Schedule => "give the group a schedule instead",
+            Act::ChangeProject => "create the group in the other project instead",
             Act::RestoreInPlace => "restore to a new VM instead",
             Act::RemoteMigrate => "create the group in the other cluster instead",
             Act::CloudMigrate => "let the group rent its members instead",
@@ -238,9 +297,17 @@ impl Condition {
             }
             Condition::Member => vm_group::ensure_not_member(state, vm, act.remedy_for_member()),
             Condition::Replaceable => vm_group::ensure_not_replaceable(state, vm),
-            Condition::Devices => device::ensure_none_in_use(state, vm),
+            Condition::Devices if matches!(act, Act::SaveMemory | Act::Suspend) => {
+                device::ensure_none_in_use(state, vm, "the state of a device cannot be saved")
+            }
+            Condition::Devices => {
+                device::ensure_none_in_use(state, vm, "moves only while it is stopped")
+            }
             Condition::HostMachine => rented_host::ensure_not_machine(state, vm),
             Condition::UnknownUser => state.ensure_no_unknown_user(vm),
+            Condition::Suspended if act == Act::Migrate => snapshot::ensure_migratable(state, vm),
+            Condition::Suspended => snapshot::ensure_not_suspended(vm),
+            Condition::PlainMemory => snapshot::ensure_no_plain_memory(state, vm),
             Condition::Replicated => {
                 let (copy, remedy) = if state.replicas.contains_key(&vm.id) {
                     ("replica", "take the VM out of the policy that replicates it".to_owned())

@@ -17,7 +17,7 @@ use crate::{
     node::Far,
     operation::{self, Kind, Operation, Steering, Subject},
     recovery,
-    rejected::Rejected,
+    rejected::{Reason, Rejected},
     remote, rented_host, replica, restore, shutdown,
     snapshot::{self, Snapshot},
     standby,
@@ -69,7 +69,9 @@ pub(crate) fn start_hold(state: &State, vm: &Vm) -> Option<StartHold> {
         return Some(StartHold::UntilEvent);
     }
 
-    let is_held = state.possible_owner(vm).is_some() || state.is_held_by_shutdown(vm);
+    let is_held = state.possible_owner(vm).is_some()
+        || state.is_held_by_shutdown(vm)
+        || state.starts_after(vm).is_some();
     is_held.then_some(StartHold::Polled)
 }
 
@@ -106,6 +108,7 @@ pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String
         .or_else(|| replica::host_refusal(state, vm, host))
         .or_else(|| rented_host::host_refusal(state, vm, host))
         .or_else(|| recovery::placement_obstacle(state, vm))
+        .or_else(|| snapshot::host_refusal(state, vm, host))
 }
 
 /// Names something at the site that a VM needs beside it, and would lack on this far host.
@@ -148,6 +151,7 @@ pub(crate) fn is_attended(state: &State, operation: &Operation) -> bool {
         || operation.kind == Kind::RestoreBackup && vm.is_some_and(|vm| vm.restore.is_some())
         || operation.is_upload_in_progress(state)
         || operation.kind.is_cluster_wide()
+        || vm.is_some_and(|vm| state.starts_after(vm).is_some())
 }
 
 /// Handles a user's request about an unfinished operation on the whole cluster.
@@ -272,6 +276,24 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: &Vm) {
     network::vm_deleted(draft, vm.id);
     operation::vm_deleted(draft, vm.id, vm.operation);
     remote::vm_deleted(draft, vm);
+}
+
+/// Refuses a move to another project that would take a VM away from something of its present one.
+pub(crate) fn ensure_free_of_project(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let problem = if let Some(address) = state.external_address_of(vm.id) {
+        format!("has the external address {}; detach it first", address.name)
+    } else if vm.replication().is_some() {
+        format!("has a standby copy; give it the label {} first", standby::EXEMPT_LABEL)
+    } else {
+        return Ok(());
+    };
+    Err(Rejected::new(Reason::VmState, format!("VM {} {problem}", vm.name)))
+}
+
+/// Follows a VM's move to another project.
+pub(crate) fn project_changed(draft: &mut Draft, vm: VmId) {
+    advice::forget_vm(draft, vm);
+    replica::project_changed(draft, vm);
 }
 
 /// Precedes a change of the prices of own hosts or of power.

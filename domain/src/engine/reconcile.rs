@@ -21,7 +21,7 @@ use crate::{
     advice::{self, AdviceId, AdviceSubject},
     backup, cost, disk, host,
     id::{HostId, VmId},
-    network, operation, remote, replica, restore, vm, vm_group,
+    network, operation, remote, replica, restore, snapshot, vm, vm_group,
 };
 
 /// The key of something to evaluate again after a change. The lowest key runs first.
@@ -116,6 +116,7 @@ fn reconcile_vm(draft: &mut Draft, id: VmId) {
         remote::reconcile(draft, id);
     }
     if has_changes {
+        snapshot::reconcile_memory(draft, id);
         backup::reconcile(draft, id);
     }
     if deleting {

@@ -251,10 +251,10 @@ commands! {
     Host(host::HostCommand) since 4 writes [host::Host],
     Image(image::ImageCommand) since 4 writes [image::Image],
     // A rebuild keeps the old disks in a snapshot. A NIC can need a new prefix at once, or `nat` itself. An
-    // empty root disk needs its image.
-    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network, image::Image],
+    // empty root disk needs its image. A move to another project takes the volumes along.
+    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network, image::Image, volume::Volume],
     Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
-    Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot],
+    Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot, volume::Volume],
     Instance(instance::InstanceCommand) since 4 writes [instance::Instance],
     Operation(operation::OperationCommand) since 4 writes [operation::Operation],
     Lock(lock::LockCommand) since 4 writes [lock::Lock],

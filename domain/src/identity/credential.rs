@@ -1,11 +1,13 @@
 //! A bearer credential of the API. Only the hash of its secret is kept.
 
 mod emergency;
+mod invitation;
 mod login;
 mod node;
 mod only;
 
 pub use emergency::Emergency;
+pub use invitation::unknown_invitation_error;
 pub(crate) use login::revoke_logins;
 pub use login::{Login, SignIn};
 pub use node::NodeCredential;
@@ -61,6 +63,10 @@ pub struct Credential {
     /// The limit that narrows its role. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub only: Option<Only>,
+    /// The end of its invitation, Unix milliseconds. Until that is accepted, the secret allows nothing else. 0: there is
+    /// none. Since protocol 8.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub invited_until_wall_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -108,6 +114,9 @@ pub enum CredentialCommand {
         /// See [`Credential::only`]. Since protocol 6.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         only: Option<Only>,
+        /// Whether the secret is only an invitation. Since protocol 8.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_invitation: bool,
     },
     /// Revokes a credential permanently.
     Revoke {
@@ -125,6 +134,15 @@ pub enum CredentialCommand {
     },
     /// Creates an admin credential that lasts as long as the proposing node is a member. Since protocol 6.
     ForNode(NodeCredential),
+    /// Replaces an invitation by the credential's secret. Since protocol 8.
+    AcceptInvitation {
+        /// The credential.
+        credential: CredentialId,
+        /// SHA-256 of the invitation.
+        invitation_sha256: Digest,
+        /// SHA-256 of the new secret.
+        secret_sha256: Digest,
+    },
 }
 
 impl Resource for Credential {
@@ -141,8 +159,9 @@ impl Resource for Credential {
 impl ResourceCommand for CredentialCommand {
     fn facts(&self) -> Facts {
         match self {
-            CredentialCommand::Create { scope, only, .. } => Facts::ADMIN
+            CredentialCommand::Create { scope, only, is_invitation, .. } => Facts::ADMIN
                 .grows()
+                .needs_if(*is_invitation, Feature::Invitations)
                 .needs_if(*scope != Scope::Cluster, Feature::Tenants)
                 .needs_if(only.is_some(), Feature::VmGroups)
                 .needs_if(matches!(only, Some(Only::Vms(_))), Feature::Grants),
@@ -154,6 +173,7 @@ impl ResourceCommand for CredentialCommand {
             }
             CredentialCommand::SignOut { .. } => Facts::VIEWER.needs(Feature::SignIn),
             CredentialCommand::ForNode(_) => Facts::NODE.needs(Feature::NodeCredentials),
+            CredentialCommand::AcceptInvitation { .. } => Facts::NODE.needs(Feature::Invitations),
         }
     }
 
@@ -162,6 +182,7 @@ impl ResourceCommand for CredentialCommand {
             CredentialCommand::Create { scope: Scope::Cluster, .. }
             | CredentialCommand::SignIn(_)
             | CredentialCommand::ForNode(_)
+            | CredentialCommand::AcceptInvitation { .. }
             | CredentialCommand::Emergency(_) => CommandScope::Cluster,
             CredentialCommand::Create { scope: Scope::Project(project), .. } => {
                 CommandScope::project(project)
@@ -188,7 +209,10 @@ impl ResourceCommand for CredentialCommand {
                 secret_sha256,
                 expires_wall_ms,
                 only,
+                is_invitation,
             } => {
+                let invited_until_wall_ms =
+                    if is_invitation { draft.wall_ms() + limit::INVITATION_TTL_MS } else { 0 };
                 let role = if matches!(only, Some(Only::Load(_))) { Role::Viewer } else { role };
                 let (revoked, revision) = (false, Revision::ZERO);
                 create(
@@ -205,6 +229,7 @@ impl ResourceCommand for CredentialCommand {
                         emergency: None,
                         node: None,
                         only,
+                        invited_until_wall_ms,
                         revision,
                     },
                 )
@@ -214,6 +239,11 @@ impl ResourceCommand for CredentialCommand {
             CredentialCommand::Emergency(emergency) => emergency::grant(draft, *emergency),
             CredentialCommand::SignOut { credential } => login::sign_out(draft, credential),
             CredentialCommand::ForNode(request) => node::register(draft, &request),
+            CredentialCommand::AcceptInvitation {
+                credential,
+                invitation_sha256,
+                secret_sha256,
+            } => invitation::accept(draft, credential, invitation_sha256, secret_sha256),
         }
     }
 }
@@ -296,7 +326,8 @@ fn revoke(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
         row.role == Role::Admin && row.scope.is_cluster() && is_permanent
     };
     let mut others = state.credentials.values().filter(|other| other.id != id);
-    let another_admin = others.any(|other| is_admin(other) && other.is_valid(wall_ms));
+    let another_admin =
+        others.any(|other| is_admin(other) && other.is_valid(wall_ms) && !other.is_invitation());
     if is_admin(credential) && !another_admin {
         let message = "this is the last admin credential; create another first";
         return Err(Rejected::new(Reason::LastAdmin, message));

@@ -16,7 +16,7 @@ mod volumes;
 
 pub use command::{ReplicaCommand, TransferFailure};
 pub(crate) use failover::{failover_obstacle, host_refusal, take_over};
-pub(crate) use lifecycle::{discard, host_removed, reconcile};
+pub(crate) use lifecycle::{discard, host_removed, project_changed, reconcile};
 pub use status::{ReplicaState, ReplicaStatus};
 pub use volumes::{ReplicaVolume, VolumeCopy};
 

@@ -18,6 +18,12 @@ pub const PRIORITY_POINT_MS: u64 = 3_000;
 pub const SCALE_UP_WAIT_MS: u64 = 10_000;
 /// Time between two checks whether added workers are still needed, milliseconds.
 pub const SCALE_DOWN_INTERVAL_MS: u64 = 60_000;
+/// How long an invitation can be accepted, milliseconds.
+pub const INVITATION_TTL_MS: u64 = 7 * 24 * 3_600 * 1_000;
+/// The longest delay of a start after that of other VMs, seconds.
+pub const START_DELAY_S_MAX: u32 = 3_600;
+/// How long a start waits for other VMs that should run but do not, milliseconds.
+pub const START_ORDER_WAIT_MS: u64 = 300_000;
 /// VMs that one VM may name in `failover_after`.
 pub const FAILOVER_AFTER_MAX: usize = 16;
 /// Storage pools of one host.

@@ -309,8 +309,14 @@ features! {
         Orphans,
         /// A VM can be pinned to its host, and unpinned.
         PinChanges,
+        /// A stop ends with "clean shutdown", and the default rules for budgets say "committed".
+        PlainWords,
         /// A full pool has an alert rule, and a deletion records why a pool's disks cannot be removed.
         PoolProblems,
+        /// A VM can move to another project.
+        ProjectMoves,
+        /// A credential can begin as an invitation.
+        Invitations,
         /// Disks have rate limits, and NICs on bridges and VLANs a bandwidth.
         RateLimits,
         /// Receivers of alerts are rows, and their secrets are sealed again with the others.
@@ -325,6 +331,10 @@ features! {
         RentedHosts,
         /// An image that is in use can be retired, and is deleted with its last user.
         RetiredImages,
+        /// A snapshot can have its guest's memory, and a guest can be suspended.
+        SavedMemory,
+        /// A guest's start can wait for other VMs.
+        StartDelays,
         /// The reason why a VM was unplaceable counts only while it needs a host.
         StalePlacementFailures,
         /// A shutdown records the hosts' boots at once, starts no guest, and gives each guest its whole time.

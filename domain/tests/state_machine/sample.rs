@@ -123,6 +123,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(rented_hosts::commands());
     all.extend(recoveries::commands());
     all.extend(administration::commands());
+    all.extend(administration::weekly_tasks());
     all
 }
 
@@ -245,6 +246,7 @@ fn credential() -> [CredentialCommand; 6] {
         secret_sha256: secret(),
         expires_wall_ms: 9,
         only: None,
+        is_invitation: false,
     };
     let sign_in = SignIn {
         credential: id(7),

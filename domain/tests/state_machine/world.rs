@@ -195,6 +195,7 @@ impl World {
                 secret_sha256: Digest::sha256(role.as_str().as_bytes()),
                 expires_wall_ms: 0,
                 only: None,
+                is_invitation: false,
             };
             world.apply_as_admin(Command::Credential(create)).unwrap();
         }

@@ -1,4 +1,5 @@
-//! Reads the configurations of other hypervisors' VMs into one description, for import and adoption.
+//! Reads the configurations of other hypervisors' VMs into one description, for import and adoption. It also writes
+//! the OVF file of an export.
 //!
 //! A reader takes what it understands from its file, and all that is left is listed as lost. So a setting that nobody has
 //! foreseen is never dropped in silence. See docs/adr/0100-an-import-writes-a-passive-vms-own-disks.md.
@@ -13,6 +14,7 @@ mod vmx;
 mod xml;
 
 pub use libvirt::Purpose;
+pub use ovf::{Appliance, ApplianceDisk};
 pub use setting::{Field, Setting};
 pub use vm::{Bus, Disk, ForeignVm, Nic, System};
 

@@ -138,7 +138,11 @@ fn read_guest(vm: &mut ForeignVm, domain: Element<'_>) {
     if let Some(vendor) = hyperv.and_then(|it| it.find("vendor_id")?.peek("value")) {
         vm.lose("hyperv vendor_id", vendor, "the guest sees the usual vendor");
     }
-    if system.is_some() || hyperv.is_some() {
+    // Linux guests have a vendor id too, to hide the hypervisor from a GPU's driver.
+    let is_enlightened = hyperv.is_some_and(|it| {
+        it.peek("mode") == Some("passthrough") || it.elements().any(|it| !it.is("vendor_id"))
+    });
+    if system.is_some() || is_enlightened {
         vm.set_windows(
             if system.is_some() { "libosinfo" } else { "hyperv" },
             system.unwrap_or_default(),

@@ -2,6 +2,9 @@
 
 mod items;
 mod vendors;
+mod write;
+
+pub use write::{Appliance, ApplianceDisk};
 
 use percent_encoding::percent_decode_str;
 
@@ -56,12 +59,6 @@ pub(crate) fn read<'a>(tree: &'a Tree<'a>) -> Result<ForeignVm, Unreadable> {
 
     let size = default_size(&mut vm, root);
     let disks = items::read(&mut vm, root, hardware, size)?;
-    for (value, what) in [(vm.spec.vcpus, "how many CPUs"), (vm.spec.memory_mib, "how much memory")]
-    {
-        if value == 0 {
-            return invalid(format!("does not say {what} the VM has; export it again"));
-        }
-    }
 
     lose_unattached_disks(&mut vm, root);
     let named = vendors::read(&mut vm, system, hardware, &disks)?;

@@ -179,7 +179,7 @@ fn read_machine(vm: &mut ForeignVm, config: &Entries) -> Result<(), Unreadable> 
     match machine.take("type").unwrap_or("i440fx") {
         kind if kind.eq_ignore_ascii_case("q35") => vm.keep("machine", kind, "the same"),
         kind if kind.to_lowercase().contains("q35") => {
-            vm.lose("machine", kind, "it gets the hosts' version of q35; see --machine-type")
+            vm.lose("machine", kind, "it gets the hosts' version of q35; see --qemu-machine")
         }
         kind => vm.lose_machine(kind),
     };

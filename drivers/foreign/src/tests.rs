@@ -409,3 +409,38 @@ fn libvirt_domains_are_read() {
         );
     }
 }
+
+#[test]
+fn changes_that_need_a_driver_or_alter_the_topology_are_listed() {
+    let domain = |features: &str, device: &str| {
+        format!(
+            "<domain><name>a</name><memory>65536</memory><os><type>hvm</type></os>{features}<devices>{device}</devices></domain>"
+        )
+    };
+    let floppy =
+        "<disk device='floppy'><source file='/a.img'/><target dev='fda' bus='fdc'/></disk>";
+    let hyperv = |more: &str| {
+        format!("<features><hyperv><vendor_id state='on' value='x'/>{more}</hyperv></features>")
+    };
+    let property = "<ProductSection><Property o:key='size' o:value='1048576'/></ProductSection>";
+
+    let table: &[(String, &[&str])] = &[
+        (
+            "ostype: wxp\nide0: local:a\nnet0: rtl8139=52:54:00:00:00:01,bridge=vmbr0".into(),
+            &["lost ide0 bus=ide: it becomes sata; Windows has that driver since Vista"],
+        ),
+        (
+            "ostype: l24\nscsi0: local:a".into(),
+            &[
+                "lost scsi0 bus=scsi: it becomes virtio; the guest may name it differently, and needs a virtio driver",
+            ],
+        ),
+        (ovf("", ""), &["lost CPU CoresPerSocket=1"]),
+        (ovf("", "<Machine/>"), &["!lost CPU CoresPerSocket"]),
+        (ovf("", property), &["disk 2 Disk (2) :c.vmdk Some(1048576)"]),
+        (domain("", floppy), &["lost fda=/a.img: the floppy drive is left out"]),
+        (domain(&hyperv(""), ""), &["spec linux", "lost hyperv vendor_id"]),
+        (domain(&hyperv("<relaxed state='on'/>"), ""), &["spec windows"]),
+    ];
+    table.iter().for_each(|(text, expected)| check(text, expected));
+}

@@ -156,9 +156,13 @@ impl ForeignVm {
                 (true, 0, DiskBus::Virtio) => {
                     "Windows boots from that only if it has used the driver before"
                 }
-                (true, 0, DiskBus::Sata) => "Windows needs no further driver for that",
+                (true, 0, DiskBus::Sata) => "Windows has that driver since Vista and Server 2008; give an older one an AHCI driver first",
                 (true, ..) => "Windows Server may leave it offline",
-                (false, ..) => "it may get another name in the guest",
+                (false, _, DiskBus::Virtio) => {
+                    "the guest may name it differently, and needs a virtio driver, as Linux has since 2.6.25, also in its \
+                     initramfs; otherwise use --disk-bus sata"
+                }
+                (false, _, DiskBus::Sata) => "the guest may name it differently, and needs an AHCI driver",
             };
             Setting::lost(
                 &format!("{} bus", disk.key),
@@ -168,10 +172,14 @@ impl ForeignVm {
         });
 
         let model = if spec.has_emulated_nics() { "e1000e" } else { "virtio" };
-        let effect = if is_windows {
-            "Windows takes it for a new NIC, without its fixed address"
-        } else {
-            "it may get another name in the guest"
+        let effect = match (is_windows, spec.has_emulated_nics()) {
+            (true, true) => {
+                "Windows takes it for a new NIC, without its fixed address; before 8 and Server 2012 it may need Intel's driver"
+            }
+            (true, false) => {
+                "Windows needs the virtio driver, and takes it for a new NIC, without its fixed address"
+            }
+            (false, _) => "the guest needs a driver for that, and may name it differently",
         };
         let changed = self.nics.iter().filter(|nic| nic.model != model && !spec.nics.is_empty());
         let nics = changed.map(|nic| {

@@ -346,6 +346,10 @@ impl Driver for LibvirtHost {
         Ok(self)
     }
 
+    fn saves_memory(&self) -> bool {
+        true
+    }
+
     fn has_networks(&self) -> bool {
         self.host.net.is_some()
     }

@@ -52,6 +52,7 @@ impl CallContext {
                     | HoldReason::Repair(_)
                     | HoldReason::Snapshot(_)
                     | HoldReason::Stream
+                    | HoldReason::Memory(..)
             )
         ) && let Err(error) = self.live_disks().resume_held_guest(id, record)
             && let Err(error) = self.end_after_internal_error(id, record, error)

@@ -28,6 +28,9 @@ use crate::{
     store::clients::{Opened, has_ledger},
 };
 
+/// A part of a guest's start.
+type Step<'a> = &'a dyn Fn() -> Result<(), DriverError>;
+
 impl HostFiles<'_> {
     pub(crate) fn directory(&self, id: VmId) -> PathBuf {
         self.instances_dir.join(id.to_string())
@@ -183,6 +186,10 @@ impl CallContext {
         let instance_files = self.instance_files(launch, true)?;
         let instance_files =
             InstanceFiles { devices: self.take_devices(launch)?, ..instance_files };
+        if let Some(memory) = self.saved_memory(launch)? {
+            return self.wake(launch, &instance_files, record, memory);
+        }
+
         let domain = self.define(launch, &instance_files)?;
         self.firmware().install_restored_firmware(id, &domain)?;
         self.disks().record_changes(launch, &mut record)?;
@@ -194,23 +201,40 @@ impl CallContext {
         &self,
         launch: &LaunchSpec,
         domain: &Domain,
+        record: Record,
+    ) -> Result<(), DriverError> {
+        // Force a fresh boot: a managed save of an earlier guest must not be restored.
+        let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
+        let create = || {
+            domain.create_with_flags(flags).map(drop).map_err(|error| self.libvirt().failed(&error))
+        };
+        self.launch_guest(launch, domain, record, (&create, None))
+    }
+
+    /// Runs a guest. `create` starts its QEMU paused, so that the NICs' rules and the last fence check precede the
+    /// guest's first instruction. A guest that continues from memory has `record_wake`, which comes last before that.
+    pub(crate) fn launch_guest(
+        &self,
+        launch: &LaunchSpec,
+        domain: &Domain,
         mut record: Record,
+        (create, record_wake): (Step, Option<Step>),
     ) -> Result<(), DriverError> {
         let (id, nics) = (launch.vm, live::nics(domain)?);
         let before = record.clone();
         let storage = live::storage(domain)?;
         let has_taps = nics.iter().any(|nic| nic.attachment.is_connected_by_driver());
-        record.begin_boot(launch, has_taps || storage.iter().any(has_ledger));
+        record.begin_boot(
+            launch,
+            has_taps || storage.iter().any(has_ledger) || record_wake.is_some(),
+        );
         self.records.write(id, &record)?;
-        // Start paused, so that the NICs' rules and the last fence check precede the guest's first instruction. Force a
-        // fresh boot: a managed save of an earlier guest must not be restored.
-        let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
-        if let Err(error) = domain.create_with_flags(flags) {
+        if let Err(error) = create() {
             // Restore the record, so that a failed start does not look like a guest that ended.
             if domain.is_active().is_ok_and(|active| !active) {
                 self.records.write(id, &before)?;
             }
-            return Err(self.libvirt().failed(&error));
+            return Err(error);
         }
         record.process = Process::find_qemu(id);
         self.records.write(id, &record)?;
@@ -222,6 +246,8 @@ impl CallContext {
         }
         let allowed =
             connected.and_then(|()| self.guard().check_guard_allows(id, launch.lease_fence));
+        let allowed =
+            allowed.and_then(|()| record_wake.map_or(Ok(()), |record_wake| record_wake()));
         if let Err(refused) = allowed {
             // The guest has not run, so record neither a start nor an end.
             self.end_guest(id, Some(domain), &mut record)?;
@@ -229,7 +255,9 @@ impl CallContext {
             return Err(refused);
         }
         domain.resume().map_err(|error| self.libvirt().failed(&error))?;
-        self.libvirt().confirm_boot_from_cdrom(launch, before.starts == 0);
+        if record_wake.is_none() {
+            self.libvirt().confirm_boot_from_cdrom(launch, before.starts == 0);
+        }
         if record.starting {
             record.end_boot();
             self.records.write(id, &record)?;

@@ -42,6 +42,13 @@ impl CallProgress {
     }
 }
 
+/// Sets the progress of this thread's call, for work that no program does.
+pub(crate) fn report(done_bytes: u64) {
+    if let Some(call) = CURRENT.with_borrow(Weak::upgrade) {
+        call.done_mib.fetch_max(done_bytes >> 20, Relaxed);
+    }
+}
+
 /// Waits for another call of the same kind, whose progress counts for this thread's call meanwhile.
 pub(crate) fn behind_others<T>(wait: impl FnOnce() -> T) -> T {
     let Some(call) = CURRENT.with_borrow(Weak::upgrade) else { return wait() };

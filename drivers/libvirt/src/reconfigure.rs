@@ -4,7 +4,7 @@
 
 use async_trait::async_trait;
 use domain::{
-    disk::{CopyTask, DiskFiles, DiskOwner},
+    disk::{CopyTask, DiskFiles, DiskOwner, Layer, MemoryUse},
     instance::{EndReason, ObservedState},
     operation::Progress,
 };
@@ -81,6 +81,10 @@ impl CallContext {
             }
         }
         self.disks().record_changes(launch, &mut record)?;
+        if launch.disks.memory.as_ref().is_some_and(|task| task.purpose == MemoryUse::Suspend) {
+            // QEMU has released the disks of such a guest, and would abort in a merge.
+            record.stacks = None;
+        }
         self.records.write(launch.vm, &record)
     }
 
@@ -143,14 +147,23 @@ impl CallContext {
         let detached = self.live_disks().detach_volumes(launch, record, domain);
         self.live_disks().attach_volumes(launch, domain)?;
         self.firmware().sync_firmware(launch, false)?;
-        self.live_disks().take_snapshots(launch, record, domain, is_running)?;
+        let saving = launch.disks.memory.as_ref().filter(|task| task.purpose != MemoryUse::Wake);
+        let until = saving.map_or(Layer::NEVER, |task| task.layer);
+        self.live_disks().take_snapshots(launch, record, domain, (is_running, until))?;
         self.live_disks().grow_disks(launch, domain)?;
         let changed = self.nics().reconcile_nics(launch, record, domain);
         detached
             .and(changed)
             .and(self.libvirt().change_media(launch, domain))
             .and(self.reconcile_usb(launch, domain))
-            .and(self.grow_guest(launch, record, domain))
+            .and(self.grow_guest(launch, record, domain))?;
+
+        // Last, so that the memory is that of the guest as the spec describes it.
+        let Some(task) = saving else { return Ok(()) };
+        if is_running {
+            self.live_disks().save_memory(launch, record, domain, task)?;
+        }
+        self.live_disks().take_snapshots(launch, record, domain, (false, Layer::NEVER))
     }
 }
 

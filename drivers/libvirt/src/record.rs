@@ -33,7 +33,8 @@ use crate::{
 /// | 5 | `HoldReason::Stream`, `EndReason::HandedOver` |
 /// | 6 | `HoldReason::Snapshot`, `MergeWork::horizon` |
 /// | 7 | `is_growing` |
-const VERSION: u32 = 7;
+/// | 8 | `HoldReason::Memory` |
+const VERSION: u32 = 8;
 
 /// State of an instance that is kept independently of libvirt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,7 +79,7 @@ pub(crate) struct Record {
     /// The number of completed changes to disks and NICs.
     #[serde(skip_serializing_if = "is_none")]
     pub(crate) changes: u32,
-    /// The newest snapshot layer that was created with the guest's file systems frozen.
+    /// The newest snapshot layer that was created with the guest's file systems frozen, or with its memory saved.
     #[serde(skip_serializing_if = "is_first")]
     pub(crate) frozen: Layer,
     /// The disks, while any of them has layers that may be merged.
@@ -120,13 +121,15 @@ pub(crate) enum HoldReason {
     Stream,
     /// It is paused until all its disks have a snapshot.
     Snapshot(PausedSnapshot),
+    /// Its memory is being saved. At the end of that it is paused, and these disks get this layer.
+    Memory(Vec<Disk>, Layer),
 }
 
 impl HoldReason {
     /// Whether the driver paused the guest and will resume it, so that it is still reported as running.
     pub(crate) const fn is_transient_pause(&self) -> bool {
         match self {
-            HoldReason::MergePivot(_) | HoldReason::Stream => true,
+            HoldReason::MergePivot(_) | HoldReason::Stream | HoldReason::Memory(..) => true,
             HoldReason::CopyPivot(pivot) => pivot.resumes(),
             HoldReason::Repair(repair) => repair.resumes,
             HoldReason::Snapshot(snapshot) => snapshot.resumes,
@@ -242,6 +245,7 @@ impl Records {
         let is_on_ceph = matches!(record.held, Some(HoldReason::Snapshot(_)))
             || record.stacks.as_ref().is_some_and(|work| work.horizon.is_some());
         let version = match (record.starting, is_repair) {
+            _ if matches!(record.held, Some(HoldReason::Memory(..))) => 8,
             _ if record.is_growing => 7,
             _ if is_on_ceph => 6,
             _ if is_streamed => 5,

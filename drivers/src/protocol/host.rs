@@ -138,6 +138,7 @@ mod tests {
                 Capability::ListDisks,
                 Capability::RateLimits,
                 Capability::Hotplug,
+                Capability::SavedMemory,
             ],
         );
         check(
@@ -157,6 +158,7 @@ mod tests {
                 Capability::ListDisks,
                 Capability::RateLimits,
                 Capability::Hotplug,
+                Capability::SavedMemory,
             ],
         );
         let all = [
@@ -173,6 +175,7 @@ mod tests {
             "list_disks",
             "rate_limits",
             "hotplug",
+            "saved_memory",
             "unknown",
         ];
         check(&["unknown"], &all, &[]);
@@ -193,6 +196,7 @@ mod tests {
                 Capability::ListDisks,
                 Capability::RateLimits,
                 Capability::Hotplug,
+                Capability::SavedMemory,
             ],
         );
     }

@@ -18,7 +18,11 @@ pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()
     let _ = std::fs::remove_file(socket);
     let listener = UnixListener::bind(socket)?;
     std::fs::set_permissions(socket, std::fs::Permissions::from_mode(0o600))?;
+    // The default frames of 16 KiB cost a system call each, which limits the rate of disk data.
     tonic::transport::Server::builder()
+        .max_frame_size(1 << 20)
+        .initial_stream_window_size(4 << 20)
+        .initial_connection_window_size(16 << 20)
         .add_service(DriverServer::new(DriverService(driver)))
         .serve_with_incoming(UnixListenerStream::new(listener))
         .await

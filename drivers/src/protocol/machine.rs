@@ -52,6 +52,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         devices,
         // `SetRateLimits` has them.
         disk_limits: _,
+        start_delay_s: _,
     } = &*launch.spec;
     let root_disk = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();

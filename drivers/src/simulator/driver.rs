@@ -376,6 +376,10 @@ impl Driver for Simulator {
         true
     }
 
+    fn saves_memory(&self) -> bool {
+        true
+    }
+
     fn has_new_hardware(&self) -> bool {
         true
     }

@@ -2,7 +2,8 @@
 
 use async_trait::async_trait;
 use domain::{
-    disk::{CopyTask, DiskFiles, DiskOwner},
+    disk::{CopyTask, DiskFiles, DiskOwner, MemoryUse},
+    instance::ObservedState,
     operation::Progress,
 };
 
@@ -28,6 +29,14 @@ impl Reconfigure for Simulator {
             let newest = launch.disks.kept_layers.last().copied().unwrap_or_default();
             if executes && newest > domain.frozen {
                 domain.frozen = newest;
+            }
+            if let Some(task) =
+                launch.disks.memory.as_ref().filter(|it| it.purpose != MemoryUse::Wake && executes)
+            {
+                domain.frozen = task.layer;
+                if task.purpose == MemoryUse::Suspend {
+                    domain.state = ObservedState::Paused;
+                }
             }
             domain.apply_disks(&launch);
             domain.apply_nics(&launch);

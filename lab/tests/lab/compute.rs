@@ -24,6 +24,7 @@ pub(crate) mod policies;
 pub(crate) mod pools;
 mod rate_limits;
 pub(crate) mod real;
+mod saved_memory;
 pub(crate) mod screens;
 pub(crate) mod snapshots;
 mod stalled_disk;

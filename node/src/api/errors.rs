@@ -96,7 +96,11 @@ pub(crate) fn propose_failed(error: ProposeError) -> Status {
 }
 
 pub(super) fn has_reason(status: &Status, reason: Reason) -> bool {
-    status.get_details_error_info().is_some_and(|info| info.reason == reason.code())
+    reason_of(status).is_some_and(|found| found == reason.code())
+}
+
+pub(super) fn reason_of(status: &Status) -> Option<String> {
+    status.get_details_error_info().map(|info| info.reason)
 }
 
 /// The error for a read that could not be served.

@@ -26,6 +26,19 @@ pub(super) fn format_session_secret(credential: CredentialId, secret: &str) -> S
     format_bearer(credential, secret).replacen("nct", "ncs", 1)
 }
 
+/// Formats an invitation as `nci.ID.SECRET`.
+pub(super) fn format_invitation(credential: CredentialId, secret: &str) -> String {
+    format_bearer(credential, secret).replacen("nct", "nci", 1)
+}
+
+/// Reads what [`format_invitation`] wrote, and returns the credential and the hash of the secret.
+pub(super) fn parse_invitation(text: &str) -> Option<(CredentialId, Digest)> {
+    match PresentedSecret::parse(&format!("nct.{}", text.strip_prefix("nci.")?))? {
+        PresentedSecret::Credential(id, hash) => Some((id, hash)),
+        PresentedSecret::Session(_) => None,
+    }
+}
+
 /// A presented credential or session, with the hash of its secret.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum PresentedSecret {

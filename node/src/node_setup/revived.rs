@@ -23,8 +23,10 @@ pub fn revived_access(backup: &Path) -> Result<Vec<String>> {
 
     // The restore revokes the credentials of nodes.
     let mut names = Vec::new();
-    for row in
-        saved.credentials.values().filter(|row| row.node.is_none() && row.is_valid(wall_ms()))
+    for row in saved
+        .credentials
+        .values()
+        .filter(|row| row.node.is_none() && row.is_valid(wall_ms()) && !row.is_invitation())
     {
         let project = row.scope.project().map(|name| format!("{name}/")).unwrap_or_default();
         names.push(format!("{project}{} ({})", row.name, row.role.as_str()));

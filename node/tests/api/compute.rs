@@ -42,3 +42,4 @@ pub(crate) mod unreachable_host;
 pub(crate) mod vm_changes;
 pub(crate) mod vm_commands;
 mod waits;
+mod weekly_tasks;

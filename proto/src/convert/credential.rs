@@ -23,6 +23,7 @@ pub fn credential(credential: &Credential) -> v1::Credential {
         only: text_or_empty(credential.only.as_ref()),
         labels: grant_labels(credential.only.as_ref().and_then(Only::grant)),
         revoked: credential.revoked,
+        invited_until: format_time(credential.invited_until_wall_ms),
         project: credential.scope.project().map(ToString::to_string).unwrap_or_default(),
         issuer: credential.login.as_ref().map_or_else(String::new, |it| it.issuer().to_string()),
         emergency: credential.emergency.clone().unwrap_or_default(),

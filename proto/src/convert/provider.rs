@@ -33,6 +33,7 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         price_max_micros_per_hour: provider.limit.price_micros_per_hour,
         vcpus: spend.vcpus,
         price_micros_per_hour: spend.price_micros_per_hour,
+        cost_micros_per_hour: state.provider_micros_per_hour(provider.id),
         machines: u32::try_from(machine_count(state, provider)).unwrap_or(u32::MAX),
         foreign: zones.map(|zone| zone.foreign).sum(),
         zones: state.zones_of(provider.id).filter_map(|host| zone(state, provider, host)).collect(),

@@ -44,6 +44,9 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
         }
         .to_owned(),
         frozen: snapshot.frozen,
+        has_memory: state.memory_of(snapshot).is_some(),
+        memory_problem: vm.and_then(|vm| state.wake_obstacle(vm, snapshot)).unwrap_or_default(),
+        taken_for_suspend: snapshot.memory.is_some_and(|memory| memory.suspends),
         spec: Some(vm::spec(&snapshot.spec)),
         created_at: format_time(snapshot.created_wall_ms),
         expires_in_seconds: if snapshot.until_ms > 0 { left_ms.div_ceil(1_000).max(1) } else { 0 },

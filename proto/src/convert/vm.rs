@@ -59,6 +59,9 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         operation: vm.operation.map(|id| id.to_string()).unwrap_or_default(),
         message: problem(state, vm)
             .or_else(|| restore_note(state, vm))
+            .or_else(|| {
+                state.starts_after(vm).map(|other| format!("it starts after VM {}", other.name))
+            })
             .or_else(|| remote::passive_note(state, vm))
             .or_else(|| expiry_hold(state, vm))
             .or_else(|| domain::network::tunnel_problem(state, vm))
@@ -97,6 +100,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         cloned_from: vm.origin.map(|origin| cloned_from(state, origin)),
         hidden: Vec::new(),
         predecessors: Vec::new(),
+        suspended: vm.wake.is_some() && vm.rollback.is_none(),
         effective_disk_limits: host.and_then(|host| disk_limits(state.rate_limits(vm, host).disks)),
         user_data_sha256: match vm.spec.user_data.as_bytes() {
             [] => String::new(),
@@ -280,6 +284,7 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         unattend: spec.unattend.clone(),
         devices: super::write_counts(&spec.devices),
         disk_limits: disk_limits(spec.disk_limits),
+        start_delay_seconds: Some(spec.start_delay_s).filter(|seconds| *seconds > 0),
     }
 }
 

@@ -26,6 +26,8 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         delete_with_vm: volume.delete_with_vm,
         encrypt: volume.encrypt,
         read_only: volume.read_only,
+        memory_of: (state.snapshot_with_memory_in(volume))
+            .map_or_else(String::new, |(vm, snapshot)| format!("{}/{}", vm.name, snapshot.name)),
         serial: volume.serial(),
         created_at: format_time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
@@ -56,6 +58,7 @@ fn status(state: &State, volume: &Volume) -> &'static str {
         return match (volume.deleting, &volume.copies.moving) {
             (true, _) => "deleting",
             (false, Some(_)) => "moving",
+            (false, None) if volume.memory_of.is_some() => "memory",
             (false, None) => "available",
         };
     };

@@ -86,6 +86,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "ListVms": ("GET", "/v1/projects/{project}/vms", False, False),
     "UpdateVm": ("PATCH", "/v1/projects/{project}/vms/{vm}", True, True),
     "RenameVm": ("POST", "/v1/projects/{project}/vms/{name}:rename", True, True),
+    "MoveVm": ("POST", "/v1/projects/{project}/vms/{vm}:move", True, True),
     "ScheduleVm": ("POST", "/v1/projects/{project}/vms/{vm}:schedule", True, True),
     "RebuildVm": ("POST", "/v1/projects/{project}/vms/{name}:rebuild", True, True),
     "GetVmDefaults": ("GET", "/v1/projects/{project}/vmDefaults", False, False),
@@ -94,6 +95,8 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "StopVm": ("POST", "/v1/projects/{project}/vms/{vm}:stop", True, True),
     "RebootVm": ("POST", "/v1/projects/{project}/vms/{vm}:reboot", True, True),
     "PauseVm": ("POST", "/v1/projects/{project}/vms/{vm}:pause", True, True),
+    "SuspendVm": ("POST", "/v1/projects/{project}/vms/{vm}:suspend", True, True),
+    "DiscardVmMemory": ("POST", "/v1/projects/{project}/vms/{vm}:discardMemory", True, True),
     "ResumeVm": ("POST", "/v1/projects/{project}/vms/{vm}:resume", True, True),
     "ActOnVms": ("POST", "/v1/projects/{project}/vms:act", True, True),
     "GetConsoleLog": ("GET", "/v1/projects/{project}/vms/{vm}:consoleLog", False, False),
@@ -259,6 +262,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "CreateDataKey": ("POST", "/v1/data-key", True, True),
     "UnlockSecrets": ("POST", "/v1/data-key:unlock", True, True),
     "CreateSession": ("POST", "/v1/session", True, False),
+    "AcceptInvitation": ("POST", "/v1/session:accept", True, False),
     "GetSession": ("GET", "/v1/session", False, False),
     "DeleteSession": ("DELETE", "/v1/session", False, False),
     "CreateSessionCode": ("POST", "/v1/session:code", True, False),
@@ -326,6 +330,12 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "DetachVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:detach", True, True),
     "MoveVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:move", True, True),
 }
+
+
+class AcceptInvitationResponse(TypedDict, total=False):
+    bearer: str
+    accessFile: str
+    session: Session | None
 
 
 class AcquireLockResponse(TypedDict, total=False):
@@ -451,6 +461,12 @@ class AlertRule(TypedDict, total=False):
     severity: str
     summary: str
     etag: int | str
+
+
+class Amounts(TypedDict, total=False):
+    cpuMillicores: int | str
+    memoryMib: int | str
+    diskMib: int | str
 
 
 class AuditChange(TypedDict, total=False):
@@ -708,6 +724,7 @@ class Cluster(TypedDict, total=False):
     zonesReady: int
     authorities: list[str]
     activities: list[Activity]
+    capacity: ClusterCapacity | None
 
 
 class ClusterBackup(TypedDict, total=False):
@@ -715,6 +732,14 @@ class ClusterBackup(TypedDict, total=False):
     takenAt: str
     state: str
     foreign: bool
+
+
+class ClusterCapacity(TypedDict, total=False):
+    physical: Amounts | None
+    bookable: Amounts | None
+    allocated: Amounts | None
+    closedHosts: int
+    reserveHosts: int
 
 
 class Commitment(TypedDict, total=False):
@@ -797,6 +822,7 @@ class Cost(TypedDict, total=False):
 class CreateCredentialResponse(TypedDict, total=False):
     outcome: Outcome | None
     bearer: str
+    link: str
 
 
 class CreateDataKeyResponse(TypedDict, total=False):
@@ -832,6 +858,7 @@ class Credential(TypedDict, total=False):
     emergency: str
     only: str
     labels: dict[str, str]
+    invitedUntil: str
 
 
 class Currency(TypedDict, total=False):
@@ -1077,6 +1104,10 @@ class HostVerdict(TypedDict, total=False):
     costMicrosPerHour: int | str | None
     country: str
     latencyMs: dict[str, int]
+    bookableCpuMillicores: int | str
+    freeCpuMillicores: int | str
+    bookableMemoryMib: int | str
+    freeMemoryMib: int | str
 
 
 class Image(TypedDict, total=False):
@@ -1864,6 +1895,7 @@ class Provider(TypedDict, total=False):
     options: dict[str, str]
     regions: list[str]
     trustsHosts: bool
+    costMicrosPerHour: int | str
 
 
 Queue = TypedDict("Queue", {"class": "str", "urgency": "str", "workers": "int | str", "workersMin": "int | str", "workersMax": "int | str", "running": "int | str", "waiting": "int | str", "nextWaitedMs": "int | str", "next": "str"}, total=False)
@@ -2215,6 +2247,9 @@ class Snapshot(TypedDict, total=False):
     takenForBackup: str
     takenForPolicy: str
     hidden: list[str]
+    hasMemory: bool
+    memoryProblem: str
+    takenForSuspend: bool
 
 
 class SnapshotOfVm(TypedDict, total=False):
@@ -2465,6 +2500,7 @@ class Vm(TypedDict, total=False):
     predecessors: list[str]
     effectiveDiskLimits: DiskLimits | None
     tunnel: Tunnel | None
+    suspended: bool
 
 
 class VmCounts(TypedDict, total=False):
@@ -2627,6 +2663,7 @@ class VmSpec(TypedDict, total=False):
     unattend: str
     devices: dict[str, int]
     diskLimits: DiskLimits | None
+    startDelaySeconds: int | None
 
 
 class VmUsage(TypedDict, total=False):
@@ -2654,6 +2691,7 @@ class Volume(TypedDict, total=False):
     serial: str
     vmId: str
     encrypt: bool
+    memoryOf: str
 
 
 WantedVm = TypedDict("WantedVm", {"project": "str", "name": "str", "spec": "VmSpec | None", "from": "SnapshotOfVm | None"}, total=False)
@@ -2737,9 +2775,9 @@ class Methods:
         """Changes a setting, or restores its default."""
         return cast(Outcome, self.call("SetSetting", {"mutation": mutation, "setting": setting, "value": value}))
 
-    def create_credential(self, *, mutation: Mutation | None = None, name: str | None = None, role: str | None = None, ttl_seconds: int | None = None, project: str | None = None, only: str | None = None, labels: dict[str, str] | None = None, replaces_initial: bool | None = None) -> CreateCredentialResponse:
+    def create_credential(self, *, mutation: Mutation | None = None, name: str | None = None, role: str | None = None, ttl_seconds: int | None = None, project: str | None = None, only: str | None = None, labels: dict[str, str] | None = None, replaces_initial: bool | None = None, invite: bool | None = None) -> CreateCredentialResponse:
         """Creates a credential. Only this response contains its secret."""
-        return cast(CreateCredentialResponse, self.call("CreateCredential", {"mutation": mutation, "name": name, "role": role, "ttlSeconds": ttl_seconds, "project": project, "only": only, "labels": labels, "replacesInitial": replaces_initial}))
+        return cast(CreateCredentialResponse, self.call("CreateCredential", {"mutation": mutation, "name": name, "role": role, "ttlSeconds": ttl_seconds, "project": project, "only": only, "labels": labels, "replacesInitial": replaces_initial, "invite": invite}))
 
     def create_emergency_credential(self, *, proof: str | None = None) -> CreateCredentialResponse:
         """Creates a cluster admin credential, valid for an hour, for a user who is root on a node."""
@@ -2997,6 +3035,10 @@ class Methods:
         """Gives the VM another name. Its guest keeps running, and keeps its host name."""
         return cast(Outcome, self.call("RenameVm", {"mutation": mutation, "project": project, "name": name, "newName": new_name}))
 
+    def move_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, to_project: str | None = None, new_name: str | None = None, network: str | None = None) -> Outcome:
+        """Moves a stopped VM to another project, with its volumes and snapshots. Nothing is copied. Its backups stay in the old project, and it loses its start order."""
+        return cast(Outcome, self.call("MoveVm", {"mutation": mutation, "project": project, "vm": vm, "toProject": to_project, "newName": new_name, "network": network}))
+
     def schedule_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, schedule: VmSchedule | None = None) -> Outcome:
         """Sets or removes the times of the week at which the VM runs."""
         return cast(Outcome, self.call("ScheduleVm", {"mutation": mutation, "project": project, "vm": vm, "schedule": schedule}))
@@ -3028,6 +3070,14 @@ class Methods:
     def pause_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
         """Pauses the guest and keeps its memory."""
         return cast(Outcome, self.call("PauseVm", {"mutation": mutation, "project": project, "vm": vm}))
+
+    def suspend_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
+        """Saves the guest's memory to a volume, and ends the guest. StartVm continues it. The VM keeps its capacity."""
+        return cast(Outcome, self.call("SuspendVm", {"mutation": mutation, "project": project, "vm": vm}))
+
+    def discard_vm_memory(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
+        """Gives up the memory of a suspended VM. Its next start is a boot, as after a power failure."""
+        return cast(Outcome, self.call("DiscardVmMemory", {"mutation": mutation, "project": project, "vm": vm}))
 
     def resume_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
         """Resumes a paused guest."""
@@ -3689,6 +3739,10 @@ class Methods:
         """Signs a browser in: sets a cookie that scripts cannot read. The session ends with its credential, or after 12 hours without a request."""
         return cast(Session, self.call("CreateSession", {"secret": secret}))
 
+    def accept_invitation(self, *, invitation: str | None = None) -> AcceptInvitationResponse:
+        """Exchanges an invitation for its credential, once, and signs a browser in as CreateSession does."""
+        return cast(AcceptInvitationResponse, self.call("AcceptInvitation", {"invitation": invitation}))
+
     def get_session(self) -> Session:
         """Returns the caller's credential, role and project."""
         return cast(Session, self.call("GetSession", {}))
@@ -3721,29 +3775,29 @@ class Methods:
         """Returns a credential that is valid for 8 hours, once the user has confirmed the code."""
         return cast(FinishDeviceSignInResponse, self.call("FinishDeviceSignIn", {"ticket": ticket}))
 
-    def create_snapshot(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, name: str | None = None, must_freeze: bool | None = None) -> Outcome:
+    def create_snapshot(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, name: str | None = None, must_freeze: bool | None = None, with_memory: bool | None = None) -> Outcome:
         """Takes a snapshot of all disks of a VM, even while its guest runs."""
-        return cast(Outcome, self.call("CreateSnapshot", {"mutation": mutation, "project": project, "vm": vm, "name": name, "mustFreeze": must_freeze}))
+        return cast(Outcome, self.call("CreateSnapshot", {"mutation": mutation, "project": project, "vm": vm, "name": name, "mustFreeze": must_freeze, "withMemory": with_memory}))
 
     def get_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Snapshot:
         """Returns a snapshot."""
         return cast(Snapshot, self.call("GetSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "freshness": freshness, "omitSecrets": omit_secrets}))
 
-    def read_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, offset: int | str | None = None) -> ReadSnapshotResponse:
-        """Reads the root disk of a snapshot, a range at a time."""
-        return cast(ReadSnapshotResponse, self.call("ReadSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "offset": offset}))
+    def read_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, offset: int | str | None = None, disk: str | None = None) -> ReadSnapshotResponse:
+        """Reads a disk of a snapshot, a range at a time."""
+        return cast(ReadSnapshotResponse, self.call("ReadSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "offset": offset, "disk": disk}))
 
     def list_snapshots(self, *, project: str | None = None, vm: str, page: Page | None = None, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Rows[Snapshot]:
         """Lists the snapshots of a VM, a page at a time."""
         return self.rows("ListSnapshots", "snapshots", {"project": project, "vm": vm, "page": page, "freshness": freshness, "omitSecrets": omit_secrets})
 
-    def delete_snapshot(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, snapshot: str) -> Outcome:
+    def delete_snapshot(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, snapshot: str, discard_memory: bool | None = None) -> Outcome:
         """Deletes a snapshot. The VM keeps its data; the disk space is freed in the background."""
-        return cast(Outcome, self.call("DeleteSnapshot", {"mutation": mutation, "project": project, "vm": vm, "snapshot": snapshot}))
+        return cast(Outcome, self.call("DeleteSnapshot", {"mutation": mutation, "project": project, "vm": vm, "snapshot": snapshot, "discardMemory": discard_memory}))
 
-    def roll_back_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, snapshot: str) -> Outcome:
-        """Returns the VM's disks to a snapshot, except for the snapshot's `skipped_volumes`. A running guest is powered off and started again. The disks' previous contents are kept as a snapshot for a day."""
-        return cast(Outcome, self.call("RollBackVm", {"mutation": mutation, "project": project, "vm": vm, "snapshot": snapshot}))
+    def roll_back_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, snapshot: str, discard_memory: bool | None = None) -> Outcome:
+        """Returns the VM's disks to a snapshot, except for the snapshot's `skipped_volumes`. A running guest is powered off and started again. If the snapshot has memory, the guest continues from that, even if it was stopped. The disks' previous contents are kept as a snapshot for a day."""
+        return cast(Outcome, self.call("RollBackVm", {"mutation": mutation, "project": project, "vm": vm, "snapshot": snapshot, "discardMemory": discard_memory}))
 
     def set_standby(self, *, mutation: Mutation | None = None, project: str | None = None, spec: StandbySpec | None = None) -> Outcome:
         """Begins to copy the project's VMs to another cluster, or changes the spec."""

@@ -14,6 +14,18 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             operation?: string;
         };
+        AcceptInvitationRequest: {
+            /** @description The text after `#invitation=` in the link. */
+            invitation?: string;
+        };
+        AcceptInvitationResponse: {
+            /** @description The same credential as the content of an access file, for `novacron context add`. */
+            accessFile?: string;
+            /** @description The credential, for `Authorization: Bearer …` and for later sign-ins. It is returned only here. */
+            bearer?: string;
+            /** @description What it allows. */
+            session?: components["schemas"]["Session"];
+        };
         AcceptReplicaRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -427,6 +439,15 @@ export interface components {
              */
             withinMs?: string;
         };
+        /** @description CPUs, memory and disk space. */
+        Amounts: {
+            /** Format: uint64 */
+            cpuMillicores?: string;
+            /** Format: uint64 */
+            diskMib?: string;
+            /** Format: uint64 */
+            memoryMib?: string;
+        };
         ApplyAdviceRequest: {
             /**
              * Format: uint64
@@ -649,6 +670,66 @@ export interface components {
             path?: string;
             /** Format: uint32 */
             sizeMib?: number;
+        };
+        /** @description A file in a backup. All fields come from the guest. */
+        BackupFile: {
+            /** Format: uint32 */
+            gid?: number;
+            /**
+             * @description file, directory, link or other.
+             * @enum {string}
+             */
+            kind?: "file" | "directory" | "link" | "other";
+            /**
+             * Format: uint32
+             * @description The permission bits.
+             */
+            mode?: number;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            modifiedAt?: string;
+            /** @description Bytes that are not UTF-8 are replaced. Only the download of its directory has such a file. */
+            name?: string;
+            /** Format: uint64 */
+            sizeBytes?: string;
+            /** @description The target of a link. */
+            target?: string;
+            /** Format: uint32 */
+            uid?: number;
+        };
+        /** @description A part of a listing or a download. Most messages have one field, and an empty one means that the work continues. */
+        BackupFilesResponse: {
+            /** @description Set in the last message. A stream without it is incomplete. */
+            complete?: boolean;
+            /**
+             * Format: byte
+             * @description The next bytes of a download.
+             */
+            data?: string;
+            /** @description The next entries of a directory, by name. */
+            files?: components["schemas"]["BackupFile"][];
+            /** @description All file systems on the backup's disks. */
+            filesystems?: components["schemas"]["BackupFilesystem"][];
+            /** @description The file or directory at the path, after links. It comes first, with `filesystems`. */
+            found?: components["schemas"]["BackupFile"];
+            /**
+             * Format: uint64
+             * @description With `complete`: the number of entries that a listing has left out, after the first 10,000.
+             */
+            moreFiles?: string;
+        };
+        /** @description A file system in a backup. */
+        BackupFilesystem: {
+            /** @description Such as /dev/sda2 or /dev/vg/srv. The backup's first disk is /dev/sda. */
+            device?: string;
+            /** @description Its place in the tree of this request; empty if it has none. */
+            mountPoint?: string;
+            /** @description Why its files cannot be read, with the remedy; empty if they can. */
+            problem?: string;
+            /** @description Such as ext4 or ntfs. */
+            type?: string;
         };
         /** @description When VMs are backed up, and how long their backups are kept. Without a store the policy takes snapshots instead. A VM has at most one policy with a store and one without: the one with the most labels; then one with a project before one without; then the first by name. A VM with the label `no-backup` has none. */
         BackupPolicy: {
@@ -907,6 +988,29 @@ export interface components {
              */
             unplaceableVms?: number;
         };
+        CaptureImageRequest: {
+            /** @description The new image's name. */
+            name?: string;
+            /** @description The VM's project, which gets the image. */
+            project?: string;
+            /** @description Name or id of the VM. */
+            vm?: string;
+        };
+        /** @description The progress of CaptureImage. */
+        CaptureImageResponse: {
+            /**
+             * Format: uint64
+             * @description How far the disk has been read, bytes.
+             */
+            doneBytes?: string;
+            /** @description The new image's id. Only the last message has it. */
+            image?: string;
+            /**
+             * Format: uint64
+             * @description The disk's size, bytes.
+             */
+            totalBytes?: string;
+        };
         /** @description A changed object, as it was after the change. */
         Change: {
             alert?: components["schemas"]["Alert"];
@@ -990,6 +1094,8 @@ export interface components {
             answeredBy: string;
             /** @description The CA certificates that a client should trust, PEM. There are two while the CA is rotated. */
             authorities?: string[];
+            /** @description The sums over the cluster's own hosts, as GetCapacityForecast has them. */
+            capacity?: components["schemas"]["ClusterCapacity"];
             /** @description Hash of the history up to this revision, the same on all nodes. */
             chain?: string;
             /** @description Whether the fields that only the leader knows are set: losable, and silent_ms and behind of each node. The leader is asked unless the request accepts an older response. */
@@ -1061,6 +1167,25 @@ export interface components {
              * @description RFC 3339.
              */
             takenAt?: string;
+        };
+        /** @description The capacity of the cluster's own hosts, without rented ones. */
+        ClusterCapacity: {
+            /** @description What VMs have been given. */
+            allocated?: components["schemas"]["Amounts"];
+            /** @description The most that VMs can be given, with overcommit, and without the failover reserve. A host that takes no new VMs counts only with what is allocated on it. */
+            bookable?: components["schemas"]["Amounts"];
+            /**
+             * Format: uint32
+             * @description The number of hosts that take no new VMs.
+             */
+            closedHosts?: number;
+            /** @description Their hardware. */
+            physical?: components["schemas"]["Amounts"];
+            /**
+             * Format: uint32
+             * @description The number of hosts whose capacity is reserved for failovers.
+             */
+            reserveHosts?: number;
         };
         /** @description CPUs of a machine family that are paid for whether or not they are used, such as reserved instances. */
         Commitment: {
@@ -1292,6 +1417,8 @@ export interface components {
             vm?: string;
         };
         CreateCredentialRequest: {
+            /** @description Return a link instead of the secret. It gives the secret to the first who opens it, within 7 days. Since protocol 8. */
+            invite?: boolean;
             /** @description With a list of actions: it sees only the VMs with all these labels. */
             labels?: {
                 [key: string]: string;
@@ -1318,6 +1445,8 @@ export interface components {
         CreateCredentialResponse: {
             /** @description The secret, for `Authorization: Bearer …`. It is returned only here: the cluster keeps a hash. */
             bearer?: string;
+            /** @description With `invite`: the dashboard's address on this node, with the invitation. It is returned only here. */
+            link?: string;
             outcome?: components["schemas"]["Outcome"];
         };
         CreateDataKeyRequest: {
@@ -1468,6 +1597,8 @@ export interface components {
             project?: string;
             /** @description Name or id of the VM. */
             vm?: string;
+            /** @description Save the memory of the running guest too, in a volume of about twice its size. Since protocol 8. */
+            withMemory?: boolean;
         };
         CreateStoreRequest: {
             /** @description See Store.append_only. */
@@ -1573,6 +1704,11 @@ export interface components {
              */
             readonly expiresAt?: string;
             readonly id: string;
+            /**
+             * Format: date-time
+             * @description The end of its invitation, RFC 3339; empty if it has none, or that was accepted.
+             */
+            readonly invitedUntil?: string;
             /** @description The issuer, if the credential was created by a sign-in. */
             readonly issuer?: string;
             /** @description With a list of actions in `only`: the labels of the VMs that it sees. */
@@ -1995,7 +2131,7 @@ export interface components {
             readonly bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             readonly bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes, encryption, hardware, list_disks, rate_limits or hotplug. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, encrypt disks, provide hardware version 2, CD drives and devices, list the disks in its storage, limit rates, and add vCPUs and memory to running guests. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes, encryption, hardware, list_disks, rate_limits, hotplug or saved_memory. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, encrypt disks, provide hardware version 2, CD drives and devices, list the disks in its storage, limit rates, and add vCPUs and memory to running guests. */
             readonly capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             readonly cpu?: string;
@@ -2209,6 +2345,16 @@ export interface components {
         HostVerdict: {
             /**
              * Format: uint64
+             * @description The most CPU that the host's VMs can be given, and how much of that is free, at the time of this verdict.
+             */
+            bookableCpuMillicores?: string;
+            /**
+             * Format: uint64
+             * @description The same for memory, MiB.
+             */
+            bookableMemoryMib?: string;
+            /**
+             * Format: uint64
              * @description The VM's price there, as in Vm.
              */
             costMicrosPerHour?: string;
@@ -2216,6 +2362,10 @@ export interface components {
             country?: string;
             /** @description Whether the host could take the VM. */
             fits?: boolean;
+            /** Format: uint64 */
+            freeCpuMillicores?: string;
+            /** Format: uint64 */
+            freeMemoryMib?: string;
             /**
              * Format: uint32
              * @description The free share of its CPU or memory, whichever is scarcer, in parts per million.
@@ -3124,6 +3274,19 @@ export interface components {
             /** @description Name or id. */
             vm?: string;
         };
+        MoveVmRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description `nat` or a network of the new project, for all its NICs that are not on a bridge. Empty for the networks that have the same names there. */
+            network?: string;
+            /** @description Its name there; empty for its present one. */
+            newName?: string;
+            /** @description Its present project. */
+            project?: string;
+            /** @description Its new project. */
+            toProject?: string;
+            /** @description Name or id. */
+            vm?: string;
+        };
         MoveVolumeRequest: {
             /** @description Encrypt it. `pool` may then be the one that has it. */
             encrypt?: boolean;
@@ -3811,6 +3974,11 @@ export interface components {
             /** @description Its monthly budget for all projects, and what is taken. */
             budget?: components["schemas"]["Budget"];
             /**
+             * Format: uint64
+             * @description The cost of all rented machines with their disks and addresses, in the unit of `price_micros_per_hour`. It is the sum of their VMs' costs, without traffic.
+             */
+            readonly costMicrosPerHour?: string;
+            /**
              * Format: date-time
              * @description When its credentials were entered, RFC 3339.
              */
@@ -4019,7 +4187,7 @@ export interface components {
             /** @description If it differs between two chunks, the file has changed in between. */
             version?: string;
         };
-        /** @description A range of a root disk. All that its extents leave out reads as zeros. */
+        /** @description A range of a disk. All that its extents leave out reads as zeros. */
         ReadSnapshotResponse: {
             /**
              * Format: byte
@@ -5218,8 +5386,12 @@ export interface components {
             readonly expiresInSeconds?: string;
             /** @description Whether the file systems were frozen by the guest's agent at that moment. If not, the snapshot is as after a power failure. */
             readonly frozen?: boolean;
+            /** @description Whether it has the guest's memory, from which a rollback continues the guest. */
+            readonly hasMemory?: boolean;
             /** @description The fields with secrets that have a value and were left out, such as `spec.user_data`. */
             readonly hidden?: string[];
+            /** @description Why a rollback cannot use that memory now, with the remedy; empty if it can. */
+            readonly memoryProblem?: string;
             /** @description Unique among the snapshots of the VM. */
             name?: string;
             project?: string;
@@ -5236,6 +5408,8 @@ export interface components {
             readonly takenForBackup?: string;
             /** @description The backup policy that took it, and deletes it in time. */
             readonly takenForPolicy?: string;
+            /** @description Whether it holds a suspended guest. It is deleted when that guest runs again. */
+            readonly takenForSuspend?: boolean;
             /** @description The name of its VM. */
             vm?: string;
             /** @description The names of the volumes that a rollback restores. */
@@ -5249,6 +5423,8 @@ export interface components {
             vm?: string;
         };
         SnapshotRequest: {
+            /** @description Only for a rollback: boot the guest, even if the snapshot has memory. */
+            discardMemory?: boolean;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
             /** @description The snapshot's name. */
@@ -6232,6 +6408,8 @@ export interface components {
              * @description Changes only with the spec. Only GetVm returns it, to those who may read the whole spec.
              */
             readonly specEtag?: string;
+            /** @description Whether its next start continues its guest from saved memory. Its phase is stopped meanwhile. */
+            readonly suspended?: boolean;
             /** @description Set while it is in a rented machine that has a NIC on a network. */
             readonly tunnel?: components["schemas"]["Tunnel"];
             /** @description SHA-256 of its user data, hexadecimal; empty if it has none. Viewers do not get it, since they could test guesses. */
@@ -6650,6 +6828,11 @@ export interface components {
              * @enum {string}
              */
             runPolicy?: "always" | "on_failure" | "manual";
+            /**
+             * Format: uint32
+             * @description Each start of its guest waits until the VMs in `failover_after` have run for this many seconds, at most 3600. It does not wait for one that is stopped, and at most 5 minutes for one that does not come up. With 0 only failovers and the start of the cluster keep the order. An update without this field keeps the delay.
+             */
+            startDelaySeconds?: number;
             /** @description The time zone of its hardware clock, such as Europe/Berlin; empty for UTC. Only for Windows. */
             timeZone?: string;
             /** @description Whether it has a TPM 2.0. Takes effect at the next start. */
@@ -6711,6 +6894,8 @@ export interface components {
             /** @description The host it is on: that of the first VM that had it. Empty before that, and for volumes in a pool. */
             readonly host?: string;
             readonly id?: string;
+            /** @description The snapshot whose memory it holds, as VM/SNAPSHOT; empty for other volumes. It is deleted with that snapshot. */
+            readonly memoryOf?: string;
             /** @description Unique in the project. */
             name?: string;
             /** @description The storage pool it is in; empty for a volume on a host. */
@@ -6726,10 +6911,10 @@ export interface components {
              */
             sizeMib?: number;
             /**
-             * @description available, restoring, attaching, attached, detaching, moving or deleting. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place.
+             * @description available, restoring, attaching, attached, detaching, moving, deleting or memory. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place.
              * @enum {string}
              */
-            readonly state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
+            readonly state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting" | "memory";
             /** @description The name of the VM that has it. Terraform should have the VM's id here. */
             vm?: string;
             /** @description The id of the VM that has it. */
@@ -6884,6 +7069,8 @@ export interface components {
 }
 export type GoogleRpcStatus = components['schemas']['google.rpc.Status'];
 export type AbandonOperationRequest = components['schemas']['AbandonOperationRequest'];
+export type AcceptInvitationRequest = components['schemas']['AcceptInvitationRequest'];
+export type AcceptInvitationResponse = components['schemas']['AcceptInvitationResponse'];
 export type AcceptReplicaRequest = components['schemas']['AcceptReplicaRequest'];
 export type AcceptStoreLossRequest = components['schemas']['AcceptStoreLossRequest'];
 export type AcknowledgeAlertRequest = components['schemas']['AcknowledgeAlertRequest'];
@@ -6905,6 +7092,7 @@ export type AdvicePolicy = components['schemas']['AdvicePolicy'];
 export type AdviceSize = components['schemas']['AdviceSize'];
 export type Alert = components['schemas']['Alert'];
 export type AlertRule = components['schemas']['AlertRule'];
+export type Amounts = components['schemas']['Amounts'];
 export type ApplyAdviceRequest = components['schemas']['ApplyAdviceRequest'];
 export type AssignStoreBackupsRequest = components['schemas']['AssignStoreBackupsRequest'];
 export type AttachVolumeRequest = components['schemas']['AttachVolumeRequest'];
@@ -6916,6 +7104,9 @@ export type Authority = components['schemas']['Authority'];
 export type Backup = components['schemas']['Backup'];
 export type BackupCopy = components['schemas']['BackupCopy'];
 export type BackupDisk = components['schemas']['BackupDisk'];
+export type BackupFile = components['schemas']['BackupFile'];
+export type BackupFilesResponse = components['schemas']['BackupFilesResponse'];
+export type BackupFilesystem = components['schemas']['BackupFilesystem'];
 export type BackupPolicy = components['schemas']['BackupPolicy'];
 export type BackupStatus = components['schemas']['BackupStatus'];
 export type BeginDeviceSignInRequest = components['schemas']['BeginDeviceSignInRequest'];
@@ -6930,6 +7121,8 @@ export type CancelOperationRequest = components['schemas']['CancelOperationReque
 export type CancelRecoveryRequest = components['schemas']['CancelRecoveryRequest'];
 export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest'];
 export type CapacityForecast = components['schemas']['CapacityForecast'];
+export type CaptureImageRequest = components['schemas']['CaptureImageRequest'];
+export type CaptureImageResponse = components['schemas']['CaptureImageResponse'];
 export type Change = components['schemas']['Change'];
 export type CheckCredentialResponse = components['schemas']['CheckCredentialResponse'];
 export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
@@ -6938,6 +7131,7 @@ export type CheckTermsResponse = components['schemas']['CheckTermsResponse'];
 export type CloudOptions = components['schemas']['CloudOptions'];
 export type Cluster = components['schemas']['Cluster'];
 export type ClusterBackup = components['schemas']['ClusterBackup'];
+export type ClusterCapacity = components['schemas']['ClusterCapacity'];
 export type Commitment = components['schemas']['Commitment'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
 export type ConfirmAuthorityRequest = components['schemas']['ConfirmAuthorityRequest'];
@@ -7099,6 +7293,7 @@ export type MigrationEstimate = components['schemas']['MigrationEstimate'];
 export type MigrationPolicy = components['schemas']['MigrationPolicy'];
 export type MigrationScript = components['schemas']['MigrationScript'];
 export type MoveVmDisksRequest = components['schemas']['MoveVmDisksRequest'];
+export type MoveVmRequest = components['schemas']['MoveVmRequest'];
 export type MoveVolumeRequest = components['schemas']['MoveVolumeRequest'];
 export type Mutation = components['schemas']['Mutation'];
 export type NatConversion = components['schemas']['NatConversion'];

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::{
     Session, all_pages, call, change,
-    output::{Column, at, column, list, mib, wide},
+    output::{Column, at, column, figure, list, mib, number, wide},
 };
 
 /// Subcommands for pools.
@@ -76,6 +76,9 @@ const COLUMNS: &[Column] = &[
     column("NOTE", note),
     column("KIND", |row| at(row, "kind")),
     wide("LOCATION", |row| at(row, "location")),
+    figure("SIZE MIB", |row| at(row, "sizeMib")),
+    figure("FREE MIB", |row| at(row, "freeMib")),
+    figure("ALLOCATED MIB", |row| number(row, "bookedMib")),
 ];
 
 fn note(row: &Value) -> String {

@@ -49,7 +49,7 @@ pub enum Verb {
         #[command(flatten)]
         change: Box<UpdateFlags>,
     },
-    /// Show what a project uses, its quota, and what is taken of its budget.
+    /// Show what a project uses, its quota, and what is committed of its budget.
     #[command(visible_alias = "show")]
     Get {
         /// The name of the project.

@@ -11,7 +11,7 @@ use domain::rental::format_per_hour;
 
 use crate::{
     Session, all_pages, budget, call, change,
-    output::{Column, at, column, number, wide},
+    output::{Column, amount, at, column, figure, number, wide},
     price, protocol,
     spec::parse_mib,
 };
@@ -182,12 +182,18 @@ const COLUMNS: &[Column] = &[
     column("COST", |row| {
         let price = |path| format_per_hour(number(row, path).parse().unwrap_or(0));
         format!("{} of {}", price("priceMicrosPerHour"), price("priceMaxMicrosPerHour"))
-    }),
+    })
+    .titled("MACHINE PRICES"),
     wide("FOREIGN", |row| number(row, "foreign")),
     wide("ACCOUNT", |row| at(row, "account")),
     wide("ENDPOINT", |row| at(row, "endpoint")),
     wide("MESSAGE", |row| at(row, "message")),
     wide("ID", |row| at(row, "id")),
+    column("WITH DISKS", |row| {
+        format_per_hour(number(row, "costMicrosPerHour").parse().unwrap_or(0))
+    }),
+    figure("RENTED VCPUS", |row| number(row, "vcpus")),
+    figure("COST PER HOUR", |row| amount(row, "costMicrosPerHour")),
 ];
 
 const OFFER_COLUMNS: &[Column] = &[

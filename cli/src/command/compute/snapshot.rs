@@ -1,12 +1,15 @@
 //! Snapshots of VMs.
 
+mod download;
 mod temporary;
 
+pub(crate) use download::download;
 pub(crate) use temporary::Temporary;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, snapshots_client::SnapshotsClient};
+use domain::Feature;
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -15,7 +18,7 @@ use crate::{
     Session, all_pages, call, change,
     command::protection::backup::short_id,
     confirm::{Confirm, Question},
-    output::{Column, at, column, showing, wide, yes_no},
+    output::{Column, at, column, showing, showing_used, wide, yes_no},
 };
 
 /// A snapshot, by VM and name.
@@ -36,6 +39,7 @@ impl SnapshotRef {
             project: self.project.resolve(session),
             vm: self.vm,
             snapshot: self.snapshot,
+            discard_memory: false,
         }
     }
 }
@@ -48,7 +52,7 @@ pub enum Verb {
     /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is
     /// crash-consistent.
     #[command(
-        after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron snapshot create -l tier=gold before-upgrade\n  novacron vm rollback web before-upgrade"
+        after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron snapshot create web logged-in --memory\n  novacron snapshot create -l tier=gold before-upgrade\n  novacron vm rollback web before-upgrade"
     )]
     Create {
         /// The name or id of the VM. With --selector it is left out.
@@ -65,6 +69,9 @@ pub enum Verb {
         /// Fail if the guest agent cannot freeze the file systems.
         #[arg(long)]
         must_freeze: bool,
+        /// Save the guest's memory too, so that a rollback continues the guest instead of booting it.
+        #[arg(long, conflicts_with = "must_freeze")]
+        memory: bool,
     },
     /// Show one snapshot.
     #[command(visible_alias = "show")]
@@ -105,11 +112,20 @@ const COLUMNS: &[Column] = &[
     wide("NOT ROLLED BACK", |row| names(&row["skippedVolumes"], |volume| &volume["name"])),
     column("TAKEN FOR", purpose),
     wide("PROJECT", |row| at(row, "project")),
+    wide(MEMORY_HEADER, |row| match at(row, "memoryProblem").as_str() {
+        _ if row["hasMemory"] != true => "-".to_owned(),
+        "-" => "yes".to_owned(),
+        problem => format!("unusable: {problem}"),
+    }),
 ];
+
+/// The column that is shown if a snapshot has memory.
+const MEMORY_HEADER: &str = "MEMORY";
 
 /// Describes why the cluster took a snapshot; `-` for a user's.
 fn purpose(row: &Value) -> String {
     match (at(row, "takenForBackup").as_str(), at(row, "takenForPolicy").as_str()) {
+        _ if row["takenForSuspend"] == true => "suspend".to_owned(),
         ("-", "-") => "-".to_owned(),
         ("-", policy) => format!("policy {policy}"),
         (backup, _) => format!("backup {}", short_id(backup)),
@@ -125,7 +141,11 @@ fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create { vm, name, selector, project, must_freeze } => {
+        Verb::Create { vm, name, selector, project, must_freeze, memory } => {
+            if memory {
+                session.ensure_protocol("--memory", Feature::SavedMemory.protocol()).await?;
+            }
+
             let (vms, name) = match &selector {
                 Some(filter) => (selected_names(session, &project, filter).await?, vm),
                 None => (Vec::from_iter(vm), name),
@@ -137,6 +157,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 project: project.resolve(session),
                 name,
                 must_freeze,
+                with_memory: memory,
                 ..Default::default()
             };
             for_each(session, &vms, async |vm| create(session, vm, request.clone()).await).await
@@ -145,7 +166,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let project = which.project.resolve(session);
             let omit_secrets = !session.output.shows_secrets();
             let snapshot = get(session, project, which.vm, which.snapshot, omit_secrets).await?;
-            session.output.row(&snapshot, COLUMNS)
+            session.output.row(&snapshot, &showing(COLUMNS, MEMORY_HEADER, snapshot.has_memory))
         }
         Verb::List { vm, project, all_projects } => {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
@@ -154,7 +175,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             snapshots.sort_by_cached_key(|it| {
                 (it.project.clone(), it.vm.clone(), it.created_at.parse::<Timestamp>().ok())
             });
-            session.output.rows(&snapshots, &showing(COLUMNS, "PROJECT", all_projects))
+            let columns = showing_used(COLUMNS, &[MEMORY_HEADER], &snapshots);
+            session.output.rows(&snapshots, &showing(&columns, "PROJECT", all_projects))
         }
         Verb::Delete { which, .. } => {
             let text = format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm);
@@ -199,10 +221,14 @@ pub(crate) async fn get(
 }
 
 /// Rolls a VM's disks back to a snapshot.
-pub(crate) async fn roll_back(session: &Session, which: SnapshotRef) -> Result<()> {
+pub(crate) async fn roll_back(
+    session: &Session,
+    which: SnapshotRef,
+    discard_memory: bool,
+) -> Result<()> {
     let done = format!("VM {} rolled back", which.vm);
     let list = format!("novacron snapshot list {}", which.vm);
-    let request = which.request(session);
+    let request = v1::SnapshotRequest { discard_memory, ..which.request(session) };
     let (project, vm, name) =
         (request.project.clone(), request.vm.clone(), request.snapshot.clone());
     let snapshot = get(session, project, vm, name, true).await?;

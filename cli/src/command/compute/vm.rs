@@ -6,11 +6,12 @@ mod clone;
 mod cloud;
 mod columns;
 mod console;
-mod cp;
+pub(crate) mod cp;
 pub(crate) mod create;
 mod delete;
 pub(crate) mod deleted;
 mod exec;
+mod export;
 mod filter;
 mod guest;
 pub(crate) mod identity;
@@ -18,6 +19,7 @@ pub(crate) mod import;
 mod listing;
 mod migrate;
 mod move_disks;
+mod move_project;
 mod placement;
 mod rebuild;
 pub(crate) mod remote;
@@ -30,6 +32,7 @@ mod verb;
 pub use adopt::Adopt;
 pub(super) use bulk::{for_each, selected_names};
 pub(crate) use columns::COLUMNS;
+pub(crate) use guest::Route;
 pub use migrate::MigrateFlags;
 pub use verb::{Project, Selection, Verb};
 
@@ -71,6 +74,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             rename(session, project.resolve(session), name, new_name).await
         }
         Verb::Import(import) => import::run(session, import).await,
+        Verb::Export(export) => export::run(session, export).await,
+        Verb::Move(options) => move_project::run(session, options).await,
         Verb::Adopt(adopt) => adopt::run(session, adopt).await,
         Verb::Get { name, project } => {
             let omit_secrets = !session.output.shows_secrets();
@@ -110,17 +115,23 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Update(options) => update::run(session, options).await,
         Verb::Schedule(options) => schedule::run(session, options).await,
-        Verb::Start { selection, boot } => {
+        Verb::Start { selection, boot, discard_memory } => {
+            bulk::discard_memory(session, &selection, discard_memory).await?;
             bulk::apply_to_each(session, selection, boot.map_or(Action::Start, |_| Action::Rescue))
                 .await
         }
-        Verb::Stop { selection, force } => {
+        Verb::Stop { selection, force, discard_memory } => {
+            bulk::discard_memory(session, &selection, discard_memory).await?;
             bulk::apply_to_each(session, selection, Action::Stop { force }).await
         }
         Verb::Reboot { selection, force } => {
             bulk::apply_to_each(session, selection, Action::Reboot { force }).await
         }
         Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
+        Verb::Suspend(selection) => {
+            session.ensure_protocol("vm suspend", Feature::SavedMemory.protocol()).await?;
+            bulk::apply_to_each(session, selection, Action::Suspend).await
+        }
         Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
         Verb::MigrationScript(options) => cloud::print_script(session, options).await,
         Verb::Migrate { selection, flags } => {
@@ -141,7 +152,9 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 session.finish(&format!("volume {volume} is detached already"), None).await
             }
         }
-        Verb::Rollback(which) => snapshot::roll_back(session, which).await,
+        Verb::Rollback { which, discard_memory } => {
+            snapshot::roll_back(session, which, discard_memory).await
+        }
         Verb::Delete(options) => delete::run(session, options).await,
         Verb::Undelete(options) => deleted::undelete(session, options).await,
         Verb::Purge(options) => deleted::purge(session, options).await,

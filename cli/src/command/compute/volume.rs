@@ -12,7 +12,7 @@ use domain::Feature;
 use super::vm::Project;
 use crate::{
     Session, all_pages, call, change,
-    output::{Column, at, column, number, showing, wide, yes_no},
+    output::{Column, at, column, figure, number, showing, showing_used, wide, yes_no},
     spec::parse_mib,
 };
 
@@ -169,6 +169,8 @@ const COLUMNS: &[Column] = &[
     column("READ-ONLY", |row| yes_no(row, "readOnly")),
     wide("SERIAL", |row| at(row, "serial")),
     wide("ENCRYPTED", |row| yes_no(row, "encrypt")),
+    wide("MEMORY OF", |row| at(row, "memoryOf")),
+    figure("SIZE MIB", |row| number(row, "sizeMib")),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
@@ -205,7 +207,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
             let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
-            session.output.rows(&volumes, &showing(COLUMNS, "PROJECT", all_projects))
+            let columns = showing_used(COLUMNS, &["MEMORY OF"], &volumes);
+            session.output.rows(&volumes, &showing(&columns, "PROJECT", all_projects))
         }
         Verb::Resize { name, size, project } => {
             let request = v1::UpdateVolumeRequest {

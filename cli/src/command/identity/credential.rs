@@ -17,7 +17,7 @@ use crate::{
     all_pages, call, change,
     command::compute::project::Owner,
     exit::Exit,
-    output::{Column, at, column, labels, wide},
+    output::{Column, at, column, labels, showing_used, wide},
     spec::read_selector,
     when,
 };
@@ -27,7 +27,7 @@ use crate::{
 pub enum CredentialVerb {
     /// Create a credential, and print its secret. The secret is shown only once.
     #[command(
-        after_help = "Examples:\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n  novacron credential create support --only power,console -l team=shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
+        after_help = "Examples:\n  novacron credential create bob --role operator --invite\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n  novacron credential create support --only power,console -l team=shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
     )]
     #[command(mut_arg(
         "project",
@@ -41,6 +41,9 @@ pub enum CredentialVerb {
         /// Write an access file for the user instead of printing the secret.
         #[arg(long, value_name = "FILE")]
         access_out: Option<PathBuf>,
+        /// Print a link instead of the secret. The first who opens it within 7 days is signed in, and gets the secret.
+        #[arg(long, conflicts_with = "access_out")]
+        invite: bool,
         /// The role: viewer, operator or admin.
         #[arg(long, default_value = "viewer")]
         role: String,
@@ -129,6 +132,7 @@ const COLUMNS: &[Column] = &[
     wide("EMERGENCY", |row| at(row, "emergency")),
     column("EXPIRED", |row| if is_past(&at(row, "expiresAt")) { "yes" } else { "no" }.to_owned()),
     wide("LABELS", labels),
+    wide("INVITED UNTIL", |row| at(row, "invitedUntil")),
 ];
 
 fn is_past(time: &str) -> bool {
@@ -174,6 +178,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
         CredentialVerb::Create {
             name,
             access_out,
+            invite,
             role,
             limit,
             owner: Owner { mut project },
@@ -184,6 +189,9 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             }
             let (role, only, labels) = limit.read(session, role).await?;
             session.ensure_project_option(&project).await?;
+            if invite {
+                session.ensure_protocol("--invite", Feature::Invitations.protocol()).await?;
+            }
             let file = access_out.map(NewAccessFile::prepare).transpose()?;
             let what = format!("credential {name} created");
             let scope = Some(project.clone()).filter(|project| !project.is_empty());
@@ -197,13 +205,14 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 ttl_seconds: ttl,
                 project: project.clone(),
                 replaces_initial: false,
+                invite,
             };
             let created = call!(session, CredentialsClient, create_credential, request).await;
             let response = match created {
                 Ok(response) => response,
                 Err(error) => return Err(explain(session, error, &name, &project).await),
             };
-            ensure_secret("credential", &response.bearer)?;
+            ensure_secret("credential", if invite { &response.link } else { &response.bearer })?;
             if let Some(outcome) = &response.outcome {
                 session.warn_of(outcome);
             }
@@ -220,6 +229,13 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             if session.output.is_structured() {
                 return session.report("", response);
             }
+            if invite {
+                println!("{}", response.link);
+                eprintln!(
+                    "Send this link to {name}. It works once, within 7 days; `novacron credential revoke {name}` ends it."
+                );
+                return Ok(());
+            }
             println!("{}", response.bearer);
             eprintln!(
                 "This secret is shown only once. Clients send it as `Authorization: Bearer …`."
@@ -229,7 +245,12 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
         CredentialVerb::Can { name, words, owner } => {
             can::run(session, name, owner.project, &words).await
         }
-        CredentialVerb::List => session.output.rows(&list(session).await?, COLUMNS),
+        CredentialVerb::List => {
+            let credentials = list(session).await?;
+            session
+                .output
+                .rows(&credentials, &showing_used(COLUMNS, &["INVITED UNTIL"], &credentials))
+        }
         CredentialVerb::Revoke { name, owner: Owner { project } } => {
             session.ensure_project_option(&project).await?;
             let what = format!("credential {name} revoked");

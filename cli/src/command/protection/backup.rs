@@ -2,10 +2,11 @@
 
 mod boot_test;
 mod delete;
+mod files;
 mod restore;
 mod status;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use client::v1::{self, vm_backups_client::VmBackupsClient};
 use jiff::Timestamp;
@@ -15,7 +16,7 @@ use crate::{
     Session, all_pages, call, change,
     command::compute::vm::Project,
     exit::Exit,
-    output::{Column, at, bytes, column, mib, plain, wide, yes_no},
+    output::{Column, at, bytes, column, figure, mib, number, plain, wide, yes_no},
     protocol, when,
 };
 
@@ -41,10 +42,15 @@ pub enum Verb {
         #[arg(long)]
         must_freeze: bool,
     },
-    /// List backups, oldest first, including backups of deleted VMs.
-    #[command(visible_alias = "ls")]
+    /// List backups, oldest first, including backups of deleted VMs. With a path, list the files in a backup.
+    #[command(
+        visible_alias = "ls",
+        after_help = "Examples:\n  novacron backup ls web\n  novacron backup ls web:/etc/nginx --at 3d"
+    )]
     List {
-        /// The name of a VM. Default: all VMs of the project.
+        /// The name of a VM. Default: all VMs of the project. `VM:/PATH` is a directory in its newest backup, and
+        /// `ID:/PATH` one in the backup with that id.
+        #[arg(value_name = "VM[:/PATH]")]
         vm: Option<String>,
         #[command(flatten)]
         project: Project,
@@ -54,7 +60,17 @@ pub enum Verb {
         /// A filter, such as `state=failed` or `policy=nightly`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
         selector: String,
+        #[command(flatten)]
+        files: files::Options,
     },
+    /// Copy a file out of a backup, or a directory as a tar archive.
+    ///
+    /// A host reads only the blocks that the file needs, in a small VM of its own. That takes some seconds at first.
+    #[command(after_help = "Examples:
+  novacron backup cp web:/etc/nginx/nginx.conf .
+  novacron backup cp web:/srv/shop shop.tar --at 3d
+  novacron backup cp web:/etc/nginx/nginx.conf web:/etc/nginx/    # back into the running guest")]
+    Cp(files::Cp),
     /// Show one backup and its disks.
     #[command(visible_alias = "show")]
     Get {
@@ -72,7 +88,7 @@ pub enum Verb {
         #[arg(short = 'A', long)]
         all_projects: bool,
     },
-    /// Restore a backup: to a new VM, over its own VM, or as volumes for single files.
+    /// Restore a backup: to a new VM, over its own VM, or as volumes of a VM.
     ///
     /// By default it creates a VM without a network, which cannot disturb the original.
     #[command(after_help = "Examples:
@@ -163,6 +179,8 @@ const COLUMNS: &[Column] = &[
         };
         texts.find(|text| text != "-").unwrap_or_else(|| otherwise.to_owned())
     }),
+    figure("SIZE MIB", |row| number(row, "sizeMib")),
+    figure("ADDED BYTES", |row| number(row, "addedBytes")),
 ];
 
 const DISK_COLUMNS: &[Column] = &[
@@ -220,7 +238,16 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let done = format!("backup {} of VM {vm} created", short_id(&outcome.object));
             session.finish(&done, Some(outcome)).await
         }
-        Verb::List { vm, project, all_projects, selector } => {
+        Verb::List { vm: Some(path), project, all_projects: false, selector, files }
+            if path.contains(':') && selector.is_empty() =>
+        {
+            files::list(session, &path, project, files).await
+        }
+        Verb::List { vm, project, all_projects, selector, files } => {
+            let has_path = vm.as_ref().is_some_and(|vm| vm.contains(':'));
+            let text = "--at, --from and --filesystem need a path, as in web:/etc, and a path excludes -A and -l";
+            ensure!(!has_path && files == files::Options::default(), Exit::Usage(text.to_owned()));
+
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let backups = list(session, project, vm.unwrap_or_default(), selector).await?;
             session.output.rows(&backups, COLUMNS)
@@ -235,6 +262,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             status::run(session, project).await
         }
+        Verb::Cp(cp) => files::copy(session, cp).await,
         Verb::Restore(restore) => restore::run(session, *restore).await,
         Verb::Test(test) => boot_test::run(session, test).await,
         Verb::Protect(which) => protect(session, which, true).await,

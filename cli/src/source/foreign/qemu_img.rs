@@ -5,11 +5,12 @@ use std::{
     io::{self, Read, Seek},
     ops::Range,
     os::unix::fs::FileTypeExt,
+    path::Path,
     process::{Command, Output, Stdio},
     time::Duration,
 };
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use plumbing::{COPY_TIMEOUT, Running};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -19,6 +20,8 @@ use super::{extent::Extent, format::Format};
 use crate::progress::TransferBar;
 
 const PROGRAM: &str = "qemu-img";
+const INSTALL: &str = "which is not installed here: install the package qemu-utils (Debian, Ubuntu) or qemu-img (Fedora, \
+                       RHEL), and try again";
 /// The largest file that nodes accept, bytes (1 TiB).
 const BYTES_MAX: u64 = 1 << 40;
 const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -150,10 +153,7 @@ fn start_error(name: &str, error: io::Error) -> anyhow::Error {
     if error.kind() != io::ErrorKind::NotFound {
         return anyhow::Error::new(error).context(format!("cannot run {PROGRAM}"));
     }
-    anyhow!(
-        "{name} can be read only with {PROGRAM}, which is not installed here: install the package qemu-utils (Debian, \
-         Ubuntu) or qemu-img (Fedora, RHEL), and try again"
-    )
+    anyhow!("{name} can be read only with {PROGRAM}, {INSTALL}")
 }
 
 /// Converts a disk to a temporary qcow2 file. `check_cancelled` is polled, and its error cancels the work.
@@ -197,6 +197,40 @@ pub(super) fn convert(
         );
     }
     Ok(to)
+}
+
+pub(crate) fn ensure_qemu_img() -> Result<()> {
+    ensure!(is_installed(), "an export needs {PROGRAM}, {INSTALL}");
+    Ok(())
+}
+
+/// Converts a raw disk to `qcow2`, or to the kind of `vmdk` that an OVA file has.
+pub(crate) fn export_disk(
+    raw: &Path,
+    to: &Path,
+    format: &str,
+    check_cancelled: &dyn Fn() -> io::Result<()>,
+) -> Result<()> {
+    let mut stderr = tempfile::tempfile().context("cannot create a temporary file")?;
+    let mut command = Command::new(PROGRAM);
+    command.args(["convert", "-q", "-f", "raw", "-O", format]);
+    if format == "vmdk" {
+        command.args(["-o", "subformat=streamOptimized,adapter_type=lsilogic"]);
+    }
+
+    // QEMU takes what precedes a colon in a relative path for a protocol.
+    command.arg(std::path::absolute(raw)?).arg(std::path::absolute(to)?);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(stderr.try_clone()?);
+    let mut running = Running::start(&mut command, COPY_TIMEOUT).context("cannot run qemu-img")?;
+
+    loop {
+        check_cancelled()?;
+        match running.poll()? {
+            Some(output) if output.status.success() => return Ok(()),
+            Some(_) => bail!("cannot convert a disk: {}", error_output(&mut stderr)?),
+            None => {}
+        }
+    }
 }
 
 fn error_output(stderr: &mut File) -> io::Result<String> {

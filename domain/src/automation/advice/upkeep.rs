@@ -28,13 +28,7 @@ pub(crate) fn vm_changed(draft: &mut Draft, id: VmId) {
         return;
     }
     match state.vms.get(&id) {
-        None => {
-            let open = state.advice_about(subject).filter(|row| row.status.is_open());
-            for id in open.map(|row| row.id).collect::<Vec<_>>() {
-                draft.delete::<Advice>(id);
-            }
-            draft.delete::<VmNeeds>(id);
-        }
+        None => forget_vm(draft, id),
         Some(vm) if vm.restarts.count >= CRASHES_MAX => {
             let recent = state.advice_about(subject).filter(|row| row.age_ms(state) < HOUR_MS);
             let recent = recent.filter_map(|row| Some((row.id, *row.operations.last()?)));
@@ -85,4 +79,13 @@ pub(crate) fn project_deleted(draft: &mut Draft, project: &Name) {
     }
     draft.delete::<CpuUse>(project.clone());
     plan::update(draft, |plan| plan.bounds.projects.retain(|name, _| name != project));
+}
+
+/// Deletes the open advice about a VM, and its measured needs.
+pub(crate) fn forget_vm(draft: &mut Draft, vm: VmId) {
+    let open = draft.state().advice_about(AdviceSubject::Vm(vm)).filter(|row| row.status.is_open());
+    for id in open.map(|row| row.id).collect::<Vec<_>>() {
+        draft.delete::<Advice>(id);
+    }
+    draft.delete::<VmNeeds>(vm);
 }

@@ -73,6 +73,7 @@ pub(super) fn isolate(
         run_policy: RunPolicy::Manual,
         failover: Failover::Stay,
         failover_after: Vec::new(),
+        start_delay_s: 0,
         devices: [].into(),
         ..manifest.spec_for_restore(false)
     });

@@ -19,7 +19,13 @@ pub(super) fn check_ranges(spec: &VmSpec, violations: &mut Vec<Violation>) {
         let field = format!("spec.disks[{index}].size_mib");
         within(&field, disk.size_mib, 1, limit::DISK_MIB_MAX);
     }
+    within("spec.start_delay_seconds", spec.start_delay_s, 0, limit::START_DELAY_S_MAX);
     violations.extend(spec.disk_limits.violations("spec.disk_limits"));
+
+    if spec.start_delay_s > 0 && spec.failover_after.is_empty() {
+        let message = "counts from the start of other VMs; name them with --start-after";
+        violations.push(Violation::new("spec.start_delay_seconds", message));
+    }
 }
 
 pub(super) fn check_limits_and_conflicts(

@@ -62,6 +62,10 @@ pub struct DesiredDisks {
     /// Another system's images in the VM's pool, which the driver clones instead of creating the VM's own disks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imported: Vec<String>,
+    /// The guest's memory, if it is to be saved or loaded. Only drivers with
+    /// [`Capability::SavedMemory`](crate::host::Capability::SavedMemory) get it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub memory: Option<MemoryTask>,
     /// Other volumes of the project that were found open after a restore. A running guest that has one keeps it. The
     /// driver protocol has a separate field for them.
     #[serde(skip)]
@@ -77,7 +81,8 @@ impl DesiredDisks {
 
     /// The keys of all encrypted disks.
     pub fn keys(&self) -> impl Iterator<Item = DiskKeyId> {
-        self.key.into_iter().chain(self.volumes.iter().filter_map(|volume| volume.key))
+        let volumes = self.volumes.iter().chain(self.memory.as_ref().map(|it| &it.volume));
+        self.key.into_iter().chain(volumes.filter_map(|volume| volume.key))
     }
 
     /// Whether any disk may have pivoted to a copy that the log does not yet record as current.
@@ -86,6 +91,30 @@ impl DesiredDisks {
         let mut volumes = self.volumes.iter();
         self.pivot_target.is_some() || volumes.any(|volume| volume.pivot_target.is_some())
     }
+}
+
+/// The saving or loading of a guest's memory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MemoryTask {
+    /// The volume for the memory. The guest does not get it.
+    pub volume: AttachedVolume,
+    /// The layer that the guest writes after the moment that the memory has.
+    pub layer: Layer,
+    /// The direction.
+    pub purpose: MemoryUse,
+}
+
+/// What a driver does with a guest's memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MemoryUse {
+    /// Save it as it is when the layer begins, and then report that layer as frozen.
+    Save,
+    /// Like `Save`, and leave the guest paused.
+    Suspend,
+    /// Load it at the next start, unless a guest has continued from it on this layer or a later one.
+    Wake,
 }
 
 /// A rollback of disks to a snapshot. The guest must have ended.
@@ -165,6 +194,24 @@ pub struct AttachedVolume {
 }
 
 impl AttachedVolume {
+    /// Describes a volume that no earlier snapshot includes.
+    pub(crate) fn of(row: &Volume, since: Layer) -> AttachedVolume {
+        AttachedVolume {
+            volume: row.id,
+            serial_id: row.serial_id(),
+            size_mib: row.size_mib,
+            pool: row.pool_with_id(),
+            copy: row.copies.current,
+            pivot_target: row.copies.pivot_target(DiskOwner::Volume(row.id)),
+            created: row.created,
+            since,
+            earlier_layers: Vec::new(),
+            may_be_open: row.copies.has_unknown_user(),
+            read_only: row.read_only,
+            key: row.disk_key().or(row.copies.pivot_key(DiskOwner::Volume(row.id))),
+        }
+    }
+
     /// The serial number that the guest sees.
     #[must_use]
     pub fn serial(&self) -> String {
@@ -233,6 +280,7 @@ impl State {
             replica: replica.and_then(|row| row.promoted).map(|copy| copy.number),
             key,
             imported,
+            memory: self.memory_task(vm),
             unclaimed_volumes: self.unclaimed_volumes(vm),
         }
     }
@@ -260,18 +308,8 @@ impl State {
         };
         let attached_volumes =
             |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
-                volume: row.id,
-                serial_id: row.serial_id(),
-                size_mib: row.size_mib,
-                pool: row.pool_with_id(),
-                copy: row.copies.current,
-                pivot_target: row.copies.pivot_target(DiskOwner::Volume(row.id)),
-                created: row.created,
-                since,
                 earlier_layers: earlier_layers(row.id, since),
-                may_be_open: row.copies.has_unknown_user(),
-                read_only: row.read_only,
-                key: row.disk_key().or(row.copies.pivot_key(DiskOwner::Volume(row.id))),
+                ..AttachedVolume::of(&row, since)
             };
         all.into_iter().map(attached_volumes).collect()
     }

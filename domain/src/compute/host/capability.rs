@@ -64,6 +64,8 @@ pub enum Capability {
     RateLimits,
     /// Give guests hardware version 3, and add vCPUs and memory while they run. Since protocol 8.
     Hotplug,
+    /// Save a guest's memory with a snapshot, and continue the guest from it. Since protocol 8.
+    SavedMemory,
 }
 
 variants!(Capability: as_str, ALL);
@@ -87,6 +89,7 @@ impl Capability {
                 | Capability::ListDisks
                 | Capability::RateLimits
                 | Capability::Hotplug
+                | Capability::SavedMemory
         )
     }
 
@@ -117,6 +120,9 @@ impl Capability {
             Capability::Encryption => "cannot encrypt disks; upgrade it, or encrypt in the guest",
             Capability::Hardware => "has only hardware version 1; upgrade it",
             Capability::Hotplug => "lacks hardware version 3; upgrade it, or use version 2",
+            Capability::SavedMemory => {
+                "cannot save a guest's memory; take a snapshot of the disks, or stop the VM"
+            }
             Capability::ListDisks => {
                 "cannot list disks; upgrade it, or see `novacron host orphans`"
             }
@@ -160,6 +166,7 @@ impl Host {
                 && (*it != Capability::ListDisks || state.has(Feature::Orphans))
                 && (*it != Capability::RateLimits || state.has(Feature::RateLimits))
                 && (*it != Capability::Hotplug || state.has(Feature::Hotplug))
+                && (*it != Capability::SavedMemory || state.has(Feature::SavedMemory))
         };
         let has: BTreeSet<_> = has.filter(is_known).collect();
         let mut reports = Vec::new();

@@ -185,7 +185,8 @@ impl ResourceCommand for HostCommand {
                 .needs_if(!space.states.is_empty(), Feature::PoolStates),
             HostCommand::Capabilities { lacks: named, .. }
             | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::Hotplug) =>
+                if named.contains(&Capability::Hotplug)
+                    || named.contains(&Capability::SavedMemory) =>
             {
                 Facts::NODE.needs(Feature::Hotplug)
             }

@@ -83,6 +83,7 @@ pub(super) fn handle_missing_machine(
         halted: false,
         unresponsive: false,
         failure,
+        has_run_unseen: Default::default(),
     }));
     true
 }

@@ -104,7 +104,7 @@ pub struct Report {
     /// The number of finished changes to its disks and NICs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
-    /// The newest layer of its disks that began with the guest's file systems frozen.
+    /// The newest layer of its disks that began with the guest's file systems frozen, or with its memory saved.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
     /// The address and definition for the source, if the instance was prepared to receive a guest.
@@ -341,6 +341,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         vm: vm.id,
         started,
         ended,
+        has_run_unseen: started_since && ended.is_some(),
         halted,
         unresponsive,
         failure,

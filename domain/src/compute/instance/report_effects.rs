@@ -5,7 +5,7 @@ use crate::{
     Draft,
     id::VmId,
     operation::{self, Step},
-    vm,
+    snapshot, vm,
 };
 
 /// The facts from a report that concern the VM and its operation.
@@ -16,6 +16,8 @@ pub(crate) struct ReportSummary {
     pub(super) started: bool,
     /// How its guest has ended, if it has.
     pub(super) ended: Option<EndReason>,
+    /// Whether a guest has started and ended since the last report.
+    pub(super) has_run_unseen: bool,
     /// Whether its guest was halted by a failure.
     pub(super) halted: bool,
     /// Whether its guest showed no sign of life before the timeout.
@@ -27,6 +29,10 @@ pub(crate) struct ReportSummary {
 /// Updates the VM and its operation.
 pub(crate) fn reported(draft: &mut Draft, reported: ReportSummary) {
     vm::confirm_no_start(draft, reported.vm, reported.failure.is_some());
+    snapshot::reconcile_memory(draft, reported.vm);
+    if reported.has_run_unseen {
+        snapshot::guest_has_run(draft, reported.vm);
+    }
     vm::instance_ended(draft, reported.vm, reported.started, reported.ended);
     if reported.halted {
         vm::guest_halted(draft, reported.vm);

@@ -55,6 +55,9 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         }
     } else if (operation.kind.definition().is_goal_reached)(&operation, &vm, &instance) {
         let message = match (operation.kind, instance.ended) {
+            (Kind::Stop, Some(EndReason::Shutdown)) if state.has(Feature::PlainWords) => {
+                "clean shutdown"
+            }
             (Kind::Stop, Some(EndReason::Shutdown)) => "the guest shut itself down",
             (Kind::Stop, Some(EndReason::Killed)) => "the guest did not answer; its power was cut",
             (Kind::Stop, Some(EndReason::Crashed)) => "the guest crashed while shutting down",

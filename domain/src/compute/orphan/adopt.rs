@@ -148,6 +148,7 @@ fn adopt_volume(
         first_id: None,
         created_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
+        memory_of: None,
     };
     volume::create(draft, volume)
 }

@@ -76,7 +76,8 @@ pub(crate) fn check_vm_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
     device::check_quota(state, vm)?;
     let Some(quota) = quota_of(state, &vm.project) else { return Ok(()) };
     let (before, allocated) = (state.usage_of(&vm.project), state.allocated(vm.id));
-    let old = state.vms.get(&vm.id).map(|old| Usage::of_vm(old, allocated)).unwrap_or_default();
+    let old = state.vms.get(&vm.id).filter(|old| old.project == vm.project);
+    let old = old.map(|old| Usage::of_vm(old, allocated)).unwrap_or_default();
     quota.check(&vm.project, before, before.minus(old).plus(Usage::of_vm(vm, allocated)))
 }
 
@@ -84,7 +85,8 @@ pub(crate) fn check_vm_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
 pub(crate) fn check_volume_quota(state: &State, volume: &Volume) -> Result<(), Rejected> {
     let Some(quota) = quota_of(state, &volume.project) else { return Ok(()) };
     let before = state.usage_of(&volume.project);
-    let old = state.volumes.get(&volume.id).map(|old| Usage::of_volume(old)).unwrap_or_default();
+    let old = state.volumes.get(&volume.id).filter(|old| old.project == volume.project);
+    let old = old.map(|old| Usage::of_volume(old)).unwrap_or_default();
     quota.check(&volume.project, before, before.minus(old).plus(Usage::of_volume(volume)))
 }
 

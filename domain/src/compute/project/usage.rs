@@ -88,7 +88,8 @@ impl State {
 /// Counts a VM whose row has changed.
 pub(crate) fn vm_changed(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {
     let needed = |vm: &Vm| (vm.required_capacity(), vm.pooled_mib());
-    if old.map(needed) == new.map(needed) {
+    if old.map(needed) == new.map(needed) && old.map(|vm| &vm.project) == new.map(|vm| &vm.project)
+    {
         return;
     }
     let allocated = new.or(old).map(|vm| state.allocated(vm.id)).unwrap_or_default();
@@ -140,7 +141,8 @@ pub(crate) fn operation_changed(
 /// Counts a snapshot whose row has changed.
 pub(crate) fn snapshot_changed(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
     let usage_entry = |row: &Snapshot| {
-        let is_counted = row.purpose.is_none() && row.until_ms == 0;
+        let is_counted =
+            row.purpose.is_none() && row.until_ms == 0 && row.memory.is_none_or(|it| !it.suspends);
         is_counted.then(|| (row.project.clone(), Usage { snapshots: 1, ..Usage::default() }))
     };
     state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{SnapshotKey, decide};
 use crate::{
     Draft, Feature, State,
-    id::{OperationId, VmId},
+    id::{OperationId, VmId, VolumeId},
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
@@ -35,7 +35,7 @@ pub enum SnapshotCommand {
         /// The snapshot's name.
         name: Name,
     },
-    /// Roll the VM's disks back to a snapshot.
+    /// Roll the VM's disks back to a snapshot. If that has memory, the guest continues from it.
     RollBack {
         /// The VM.
         vm: VmId,
@@ -53,6 +53,40 @@ pub enum SnapshotCommand {
     },
     /// Delete snapshots that their policies no longer keep. Since protocol 6.
     Expire(Vec<SnapshotKey>),
+    /// Take a snapshot with the guest's memory. This and the following commands exist since protocol 8.
+    CreateWithMemory {
+        /// The VM.
+        vm: VmId,
+        /// The new snapshot's name.
+        name: Name,
+        /// The id of the new volume for the memory.
+        volume: VolumeId,
+        /// The operation's id.
+        operation: OperationId,
+    },
+    /// Save the guest's memory and end the guest. The next start continues it.
+    Suspend {
+        /// The VM.
+        vm: VmId,
+        /// The id of the new volume for the memory.
+        volume: VolumeId,
+        /// The operation's id.
+        operation: OperationId,
+    },
+    /// Like `RollBack`, but the guest boots even if the snapshot has memory.
+    RollBackDisks {
+        /// The VM.
+        vm: VmId,
+        /// The snapshot's name.
+        name: Name,
+        /// The operation's id.
+        operation: OperationId,
+    },
+    /// Make the next start of a suspended VM a boot.
+    DiscardMemory {
+        /// The VM.
+        vm: VmId,
+    },
 }
 
 impl ResourceCommand for SnapshotCommand {
@@ -62,13 +96,23 @@ impl ResourceCommand for SnapshotCommand {
             SnapshotCommand::Delete { .. } | SnapshotCommand::RollBack { .. } => Facts::OPERATOR,
             SnapshotCommand::CreateByPolicy { .. } => Facts::NODE.grows().needs(Feature::Backups),
             SnapshotCommand::Expire(_) => Facts::NODE.needs(Feature::Backups),
+            SnapshotCommand::CreateWithMemory { .. } | SnapshotCommand::Suspend { .. } => {
+                Facts::OPERATOR.grows().needs(Feature::SavedMemory)
+            }
+            SnapshotCommand::RollBackDisks { .. } | SnapshotCommand::DiscardMemory { .. } => {
+                Facts::OPERATOR.needs(Feature::SavedMemory)
+            }
         }
     }
 
     fn scope(&self, state: &State) -> CommandScope {
         let (SnapshotCommand::Create { vm, .. }
         | SnapshotCommand::Delete { vm, .. }
-        | SnapshotCommand::RollBack { vm, .. }) = self
+        | SnapshotCommand::RollBack { vm, .. }
+        | SnapshotCommand::CreateWithMemory { vm, .. }
+        | SnapshotCommand::Suspend { vm, .. }
+        | SnapshotCommand::RollBackDisks { vm, .. }
+        | SnapshotCommand::DiscardMemory { vm }) = self
         else {
             return CommandScope::Cluster;
         };

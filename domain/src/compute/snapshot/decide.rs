@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Purpose, Snapshot, SnapshotCommand, automatic};
+use super::{Purpose, Snapshot, SnapshotCommand, automatic, memory, wake};
 use crate::{
     Draft, Feature, Revision, State,
     conflicts::Act,
@@ -29,7 +29,19 @@ pub(super) fn decide(draft: &mut Draft, command: SnapshotCommand) -> Result<(), 
             draft.reply_object("snapshot", name);
             Ok(())
         }
-        SnapshotCommand::RollBack { vm, name, operation } => roll_back(draft, vm, name, operation),
+        SnapshotCommand::RollBack { vm, name, operation } => {
+            roll_back(draft, vm, name, operation, true)
+        }
+        SnapshotCommand::RollBackDisks { vm, name, operation } => {
+            roll_back(draft, vm, name, operation, false)
+        }
+        SnapshotCommand::CreateWithMemory { vm, name, volume, operation } => {
+            memory::save(draft, vm, Some(name), volume, operation)
+        }
+        SnapshotCommand::Suspend { vm, volume, operation } => {
+            memory::save(draft, vm, None, volume, operation)
+        }
+        SnapshotCommand::DiscardMemory { vm } => wake::discard(draft, vm),
         SnapshotCommand::CreateByPolicy { vm, operation } => {
             automatic::take_by_policy(draft, vm, operation)
         }
@@ -46,16 +58,21 @@ fn create(
 ) -> Result<(), Rejected> {
     let vm = modifiable_vm(draft, id)?;
     let state = draft.state();
-    if state.snapshots.contains_key(&(id, name.clone())) {
-        let message = format!("VM {} has a snapshot {name} already; choose another name", vm.name);
-        return Err(Rejected::new(Reason::NameTaken, message));
-    }
-    ensure_not_rebuilt(state, &vm)?;
+    ensure_creatable(state, &vm, &name)?;
     project::check_snapshot_quota(state, &vm.project)?;
     take(draft, &vm, name.clone(), must_freeze, None, operation)?;
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
     Ok(())
+}
+
+/// Checks that a user can take a snapshot with this name.
+pub(super) fn ensure_creatable(state: &State, vm: &Vm, name: &Name) -> Result<(), Rejected> {
+    if state.snapshots.contains_key(&(vm.id, name.clone())) {
+        let message = format!("VM {} has a snapshot {name} already; choose another name", vm.name);
+        return Err(Rejected::new(Reason::NameTaken, message));
+    }
+    ensure_not_rebuilt(state, vm)
 }
 
 fn ensure_not_rebuilt(state: &State, vm: &Vm) -> Result<(), Rejected> {
@@ -129,6 +146,9 @@ fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
     draft.state().ensure_allowed(&vm, act)?;
     let snapshot = find_snapshot(draft.state(), &vm, name)?;
     hooks::ensure_snapshot_unused(draft.state(), &vm, &snapshot)?;
+    if vm.wake.as_ref().zip(snapshot.memory).is_some_and(|(wake, it)| wake.volume == it.volume) {
+        wake::ensure_not_suspended(&vm)?;
+    }
     remove(draft, &snapshot);
     draft.add_effect(Effect::Reconfigure(id, None));
     Ok(())
@@ -139,8 +159,10 @@ fn roll_back(
     id: VmId,
     name: Name,
     operation: OperationId,
+    wakes: bool,
 ) -> Result<(), Rejected> {
     let vm = modifiable_vm(draft, id)?;
+    draft.state().ensure_allowed(&vm, Act::RollBack)?;
     let snapshot = find_snapshot(draft.state(), &vm, &name)?;
     if !snapshot.taken {
         let message = format!("snapshot {name} of VM {} has not been taken yet", vm.name);
@@ -152,6 +174,9 @@ fn roll_back(
     let replaced = keep_replaced(draft, &vm);
     let rollback = Rollback { layer: replaced.next(), to: snapshot.layer, image: None };
     draft.add_effect(Effect::Reconfigure(id, Some(rollback)));
+    if wakes {
+        wake::after_rollback(draft, &vm, &snapshot, rollback.layer)?;
+    }
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
@@ -188,6 +213,7 @@ impl Snapshot {
             origin: None,
             is_found: false,
             missing_from: Vec::new(),
+            memory: None,
             spec: vm.spec_for_copy(draft.state()),
             until_ms: 0,
             created_wall_ms: draft.wall_ms(),
@@ -249,6 +275,7 @@ pub(crate) fn remove_all(draft: &mut Draft, vm: VmId) {
 /// otherwise with their next start or change of disks.
 pub(crate) fn remove(draft: &mut Draft, snapshot: &Snapshot) {
     draft.delete::<Snapshot>(snapshot.key());
+    memory::release(draft, snapshot);
     let state = draft.state();
     let user = |(id, _): &(VolumeId, Name)| state.volumes.get(id)?.used_by();
     let mut users: BTreeSet<VmId> = snapshot.volumes.iter().filter_map(user).collect();

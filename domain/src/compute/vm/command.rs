@@ -8,8 +8,8 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Adoption, BatchAction, Failover, HardwareVersion, Nic, Os, RunPolicy, UserData, VmSpec, decide,
-    nic,
+    Adoption, BatchAction, Failover, HardwareVersion, Network, Nic, Os, RunPolicy, UserData,
+    VmSpec, decide, nic,
 };
 use crate::{
     Draft, Feature, Revision, State,
@@ -196,6 +196,17 @@ pub enum VmCommand {
         /// The operation's id.
         operation: OperationId,
     },
+    /// Move a stopped VM to another project, with its volumes and snapshots. Since protocol 8.
+    Move {
+        /// The VM.
+        vm: VmId,
+        /// Its new project.
+        project: Name,
+        /// Its name there. `None`: its present one.
+        name: Option<Name>,
+        /// The network for the NICs that are on networks of its present project. `None`: those of the same names.
+        network: Option<Network>,
+    },
 }
 
 impl ResourceCommand for VmCommand {
@@ -212,11 +223,13 @@ impl ResourceCommand for VmCommand {
                 .grows()
                 .needs(Feature::PoolStates)
                 .needs_if(!import.spec.disk_limits.is_unlimited(), Feature::RateLimits)
+                .needs_if(import.spec.start_delay_s > 0, Feature::StartDelays)
                 .needs_if(import.spec.hardware_version == HardwareVersion::V3, Feature::Hotplug),
             VmCommand::Import(import) => Facts::OPERATOR
                 .grows()
                 .needs(Feature::AnyGuest)
                 .needs_if(!import.spec.disk_limits.is_unlimited(), Feature::RateLimits)
+                .needs_if(import.spec.start_delay_s > 0, Feature::StartDelays)
                 .needs_if(import.spec.hardware_version == HardwareVersion::V3, Feature::Hotplug),
             VmCommand::Rescue { .. } => Facts::OPERATOR.needs(Feature::AnyGuest),
             VmCommand::Update { patch, .. } => {
@@ -245,6 +258,7 @@ impl ResourceCommand for VmCommand {
                 .needs(Feature::Batches)
                 .needs_if(*action == BatchAction::DeleteNow, Feature::Backups),
             VmCommand::Rename { .. } => Facts::OPERATOR.needs(Feature::Renames),
+            VmCommand::Move { .. } => Facts::OPERATOR.needs(Feature::ProjectMoves),
             VmCommand::Rebuild { .. } => Facts::OPERATOR.needs(Feature::Rebuilds),
             VmCommand::Unplaceable(_) => Facts::NODE,
             VmCommand::Expire(_) => Facts::NODE.needs(Feature::Costs),
@@ -279,6 +293,7 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Migrate { to: Some(_), .. }
             | VmCommand::Batch { project: None, .. }
             | VmCommand::Expire(_)
+            | VmCommand::Move { .. }
             | VmCommand::Unplaceable(_) => CommandScope::Cluster,
         }
     }

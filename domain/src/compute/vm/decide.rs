@@ -3,6 +3,7 @@
 mod clone;
 mod create;
 mod import;
+mod move_project;
 mod rename;
 
 pub(crate) use clone::ensure_not_cloned;
@@ -22,7 +23,7 @@ use crate::{
     operation::{self, Kind},
     reconcile::Effect,
     rejected::{Reason, Rejected},
-    shutdown,
+    shutdown, snapshot,
 };
 
 /// Dispatches a command to its handler.
@@ -67,6 +68,9 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
             batch::begin(draft, operation, project, action, vms)
         }
         VmCommand::Rename { vm, name } => rename::rename(draft, vm, name),
+        VmCommand::Move { vm, project, name, network } => {
+            move_project::move_to(draft, vm, project, name, network.as_ref())
+        }
         VmCommand::Rebuild { vm, image, user_data, etag, operation } => {
             rebuild::begin(draft, vm, image, user_data, etag, operation)
         }
@@ -101,7 +105,9 @@ fn start(
 ) -> Result<(), Rejected> {
     shutdown::ensure_may_start(draft, id)?;
     if from_cdrom {
-        hardware::ensure_rescuable(draft.state(), &find_vm(draft, id, None)?)?;
+        let vm = find_vm(draft, id, None)?;
+        snapshot::ensure_not_suspended(&vm)?;
+        hardware::ensure_rescuable(draft.state(), &vm)?;
     }
     if draft.state().instance_of(id).is_some_and(|it| it.boots_from_cdrom != from_cdrom) {
         draft.add_effect(Effect::BootFromCdrom(id, from_cdrom));

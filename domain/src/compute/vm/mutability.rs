@@ -69,6 +69,7 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("unattend", TakesEffect::NextStart, |a, b| a.unattend != b.unattend),
     ("devices", TakesEffect::Reconfigure, |a, b| a.devices != b.devices),
     ("disk_limits", TakesEffect::Live, |a, b| a.disk_limits != b.disk_limits),
+    ("start_delay_s", TakesEffect::Live, |a, b| a.start_delay_s != b.start_delay_s),
 ];
 
 /// Whether a guest needs a restart to match a spec. A change that was reverted needs none.

@@ -55,6 +55,7 @@ impl VmSpec {
             tpm: _,
             disk_bus: _,
             disk_limits: _,
+            start_delay_s: _,
             until_wall_ms: _,
             description: _,
             hardware_version: _,

@@ -188,6 +188,10 @@ pub struct VmSpec {
     /// The rate limits of its disks and volumes. Its project's maximum also applies. Since protocol 8.
     #[serde(default, skip_serializing_if = "DiskLimits::is_unlimited")]
     pub disk_limits: DiskLimits,
+    /// Each start waits until the VMs in `failover_after` have run for this many seconds. 0: it does not wait for
+    /// them. Since protocol 8.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub start_delay_s: u32,
 }
 
 impl VmSpec {
@@ -236,6 +240,7 @@ impl VmSpec {
             unattend: String::new(),
             devices: BTreeMap::new(),
             disk_limits: DiskLimits::default(),
+            start_delay_s: 0,
         }
     }
 
@@ -274,6 +279,7 @@ impl VmSpec {
             .needs_if(has_hardware, Feature::GuestHardware)
             .needs_if(self.encrypt, Feature::Encryption)
             .needs_if(!self.disk_limits.is_unlimited(), Feature::RateLimits)
+            .needs_if(self.start_delay_s > 0, Feature::StartDelays)
             .needs_if(self.needs_new_hardware(), Feature::AnyGuest)
             .needs_if(self.hardware_version == HardwareVersion::V3, Feature::Hotplug)
             .needs_if(self.rent.is_some(), Feature::Renting)

@@ -6,7 +6,7 @@ use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate, reten
 use crate::{
     Draft, Feature, Revision, State,
     conflicts::Act,
-    disk::{self, Copies, DiskPlace, Layer},
+    disk::{self, DiskPlace, Layer},
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
     limit,
@@ -30,28 +30,8 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
             delete_with_vm,
             encrypt,
         } => {
-            let volume = Volume {
-                id: volume,
-                project,
-                name,
-                size_mib,
-                pool,
-                encrypt,
-                place: None,
-                copies: Copies::default(),
-                second_copy: None,
-                created: false,
-                attached: None,
-                delete_with_vm,
-                read_only: false,
-                deleting: false,
-                retention: None,
-                project_deleted: false,
-                first_id: None,
-                created_wall_ms: draft.wall_ms(),
-                revision: Revision::ZERO,
-            };
-            create(draft, volume)
+            let new = Volume::new(draft, volume, project, name, size_mib);
+            create(draft, Volume { pool, encrypt, delete_with_vm, ..new })
         }
         VolumeCommand::Update { volume, size_mib, delete_with_vm, etag } => {
             update(draft, volume, size_mib, delete_with_vm, etag)
@@ -147,6 +127,7 @@ fn update(
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
     let old = find_volume(draft.state(), id, etag)?;
+    ensure_not_memory(draft.state(), &old)?;
     let size_mib = size_mib.unwrap_or(old.size_mib);
     if !(old.size_mib..=limit::DISK_MIB_MAX).contains(&size_mib) {
         let message = format!(
@@ -217,6 +198,16 @@ pub(super) fn ensure_writable(volume: &Volume) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::FieldImmutable, message))
 }
 
+/// Refuses to change a volume that holds a guest's memory.
+pub(super) fn ensure_not_memory(state: &State, volume: &Volume) -> Result<(), Rejected> {
+    let Some((vm, snapshot)) = state.snapshot_with_memory_in(volume) else { return Ok(()) };
+    let message = format!(
+        "volume {} holds the memory of snapshot {} of VM {}, and is deleted with that snapshot",
+        volume.name, snapshot.name, vm.name
+    );
+    Err(Rejected::new(Reason::VolumeInUse, message))
+}
+
 fn attach(
     draft: &mut Draft,
     id: VolumeId,
@@ -225,6 +216,7 @@ fn attach(
 ) -> Result<(), Rejected> {
     let old = find_volume(draft.state(), id, None)?;
     let state = draft.state();
+    ensure_not_memory(state, &old)?;
     let vm = state.vms.get(&vm).filter(|vm| vm.project == old.project).map(|vm| vm.id);
     let vm = vm.ok_or_else(|| Rejected::not_found("VM", "with this id in the volume's project"))?;
     if let Some(attached) = old.attached.filter(|attached| attached.vm != vm) {

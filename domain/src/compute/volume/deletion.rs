@@ -2,7 +2,7 @@
 
 use super::{
     Volume,
-    decide::{find_volume_even_if_moving, in_use_error},
+    decide::{ensure_not_memory, find_volume_even_if_moving, in_use_error},
     relocate, retention,
 };
 use crate::{
@@ -25,6 +25,7 @@ pub(super) fn delete(
     if let Some(attached) = volume.attached {
         return Err(in_use_error(draft.state(), &volume, attached.vm));
     }
+    ensure_not_memory(draft.state(), &volume)?;
     draft.state().ensure_user_known(&volume)?;
     relocate::end_move_for_deletion(draft, &volume)?;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Volume,
-    decide::{ensure_fits, ensure_writable, find_volume, pool_problem},
+    decide::{ensure_fits, ensure_not_memory, ensure_writable, find_volume, pool_problem},
 };
 use crate::{
     Draft, State,
@@ -31,6 +31,9 @@ pub(super) fn begin(
     ensure_writable(&old)?;
     let state = draft.state();
     state.ensure_user_known(&old)?;
+    if state.is_memory_in_use(&old) {
+        ensure_not_memory(state, &old)?;
+    }
 
     let offers = project::offers_for_caller(draft, &old.project)?;
     let encrypts = encrypt && !old.encrypt;

@@ -55,9 +55,16 @@ fn action_of(state: &State, command: &Command) -> Option<(Action, Vec<VmId>)> {
             ..
         }) => (Action::Power, vms.iter().map(|(vm, _)| *vm).collect()),
         Command::Snapshot(
-            SnapshotCommand::Create { vm, .. } | SnapshotCommand::Delete { vm, .. },
+            SnapshotCommand::Create { vm, .. }
+            | SnapshotCommand::CreateWithMemory { vm, .. }
+            | SnapshotCommand::Delete { vm, .. },
         ) => (Action::Snapshot, vec![*vm]),
-        Command::Snapshot(SnapshotCommand::RollBack { vm, .. }) => (Action::Restore, vec![*vm]),
+        Command::Snapshot(
+            SnapshotCommand::RollBack { vm, .. } | SnapshotCommand::RollBackDisks { vm, .. },
+        ) => (Action::Restore, vec![*vm]),
+        Command::Snapshot(
+            SnapshotCommand::Suspend { vm, .. } | SnapshotCommand::DiscardMemory { vm },
+        ) => (Action::Power, vec![*vm]),
         Command::Backup(BackupCommand::Create { vm, .. }) => (Action::Backup, vec![*vm]),
         Command::Restore(RestoreCommand::Begin(request))
             if matches!(request.target, RestoreTarget::InPlace) =>

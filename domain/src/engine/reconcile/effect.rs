@@ -174,6 +174,10 @@ pub(crate) enum Effect {
     BootFromCdrom(VmId, bool),
     /// A change to a VM's disks was requested, possibly a rollback.
     Reconfigure(VmId, Option<Rollback>),
+    /// A VM's next start continues from this memory, or boots.
+    SetWake(VmId, Option<snapshot::Wake>),
+    /// A VM has moved to another project.
+    ProjectChanged(VmId),
     /// The spec for a VM's next start has changed.
     SpecChanged(VmId),
     /// A VM's running guest gets more vCPUs or memory.
@@ -336,6 +340,8 @@ impl Effect {
             Effect::RetryInstance(vm) => instance::retry_failed(draft, vm),
             Effect::BootFromCdrom(vm, is_set) => instance::set_boot_device(draft, vm, is_set),
             Effect::Reconfigure(vm, rollback) => disk::request_change(draft, vm, rollback),
+            Effect::SetWake(vm, wake) => snapshot::set_wake(draft, vm, wake),
+            Effect::ProjectChanged(vm) => hooks::project_changed(draft, vm),
             Effect::GrowGuest(vm, growth) => vm::grow_guest(draft, vm, growth),
             Effect::SpecChanged(vm) => instance::allocate(draft, vm),
             Effect::NoTarget(vm, reason) => migration::record_no_target(draft, vm, &reason),

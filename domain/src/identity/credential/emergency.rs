@@ -44,6 +44,7 @@ pub(super) fn grant(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejec
         node: None,
         only: None,
         revision: Revision::ZERO,
+        invited_until_wall_ms: 0,
     };
     create(draft, new)
 }

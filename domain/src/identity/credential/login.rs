@@ -95,6 +95,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         node: None,
         only,
         revision: Revision::ZERO,
+        invited_until_wall_ms: 0,
     };
     create(draft, new)
 }

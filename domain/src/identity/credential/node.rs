@@ -52,6 +52,7 @@ pub(super) fn register(draft: &mut Draft, request: &NodeCredential) -> Result<()
         node: Some(node),
         only: None,
         revision: Revision::ZERO,
+        invited_until_wall_ms: 0,
     };
     create(draft, new)
 }

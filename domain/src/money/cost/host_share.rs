@@ -40,6 +40,15 @@ impl State {
         }
     }
 
+    /// The hourly price of all machines at a provider, with their disks and addresses.
+    #[must_use]
+    pub fn provider_micros_per_hour(&self, provider: crate::id::ProviderId) -> u64 {
+        let instances = self.zones_of(provider).flat_map(|zone| self.instances_on(zone.id));
+        let charges =
+            instances.filter_map(|instance| self.charges.get(&(instance.vm, instance.id)));
+        charges.map(|charge| charge.micros_per_hour).fold(0, u64::saturating_add)
+    }
+
     /// The hourly price that a VM would have if it were placed on `host` now. `None` if no machine can be rented there,
     /// or an own host has no price.
     #[must_use]

@@ -93,18 +93,32 @@ const REWORDED: [(&str, &str); 3] = [
     ),
 ];
 
-/// Returns the rule with its summary of protocol 6, if it still has an older default one.
-fn reworded(rule: &Rule) -> Option<Rule> {
-    let (_, summary) = REWORDED.into_iter().find(|(old, _)| *old == rule.summary)?;
-    Some(Rule { summary: summary.to_owned(), ..rule.clone() })
+/// The same for protocol 8.
+const REWORDED_IN_8: [(&str, &str); 3] = [
+    ("at least half of the budget is taken", "at least half of the budget is committed"),
+    ("at least 80 % of the budget is taken", "at least 80 % of the budget is committed"),
+    (
+        "the whole budget is taken: VMs keep running, and new ones wait",
+        "the whole budget is committed: VMs keep running, and new ones wait",
+    ),
+];
+
+/// Returns the rule with its newer summary, if it still has an older default one.
+fn reworded(rule: &Rule, summaries: &[(&str, &str)]) -> Option<Rule> {
+    let (_, summary) = summaries.iter().find(|(old, _)| *old == rule.summary)?;
+    Some(Rule { summary: (*summary).to_owned(), ..rule.clone() })
+}
+
+fn reword_rules(draft: &mut Draft, summaries: &[(&str, &str)]) {
+    let rules = draft.state().alert_rules.values();
+    for rule in rules.filter_map(|rule| reworded(rule, summaries)).collect::<Vec<_>>() {
+        draft.put(rule);
+    }
 }
 
 /// Adds the rules of protocol 6 to an upgraded cluster. It skips a rule if its name is taken or the limit is reached.
 pub(crate) fn add_rules_of_protocol_6(draft: &mut Draft) {
-    let rules = draft.state().alert_rules.values();
-    for rule in rules.filter_map(|rule| reworded(rule)).collect::<Vec<_>>() {
-        draft.put(rule);
-    }
+    reword_rules(draft, &REWORDED);
     add_rules(draft, &RULES_OF_PROTOCOL_6);
 }
 
@@ -115,6 +129,7 @@ pub(crate) fn add_rules_of_protocol_7(draft: &mut Draft) {
 
 /// Like [`add_rules_of_protocol_6`].
 pub(crate) fn add_rules_of_protocol_8(draft: &mut Draft) {
+    reword_rules(draft, &REWORDED_IN_8);
     add_rules(draft, &RULES_OF_PROTOCOL_8);
 }
 
@@ -199,7 +214,9 @@ impl Rule {
         .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
         .map(to_rule)
         .map(move |rule| {
-            reworded(&rule).filter(|_| Feature::CommonWords.protocol() <= protocol).unwrap_or(rule)
+            let changes = [(Feature::CommonWords, REWORDED), (Feature::PlainWords, REWORDED_IN_8)];
+            let mut changes = changes.into_iter().filter(|(feature, _)| feature.protocol() <= protocol);
+            changes.find_map(|(_, summaries)| reworded(&rule, &summaries)).unwrap_or(rule)
         })
     }
 }

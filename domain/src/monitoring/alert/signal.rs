@@ -324,7 +324,7 @@ impl Signal {
             Signal::BudgetUsedPercent => gauge_signal(
                 "budget-used-percent",
                 "project or provider",
-                "how much of the monthly budget is taken, in percent, in this month or the next, whichever is higher; only with a budget",
+                "how much of the monthly budget is committed, in percent, in this month or the next, whichever is higher; only with a budget",
             ),
             Signal::PricesDoubted => boolean_signal(
                 "prices-doubted",

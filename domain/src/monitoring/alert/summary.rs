@@ -124,13 +124,13 @@ fn budget(state: &State, payer: &Payer) -> Option<String> {
     let (taken, spent) = (format_cents(used.taken_micros), format_cents(used.spent_micros));
     let (code, month, last_day) = (&currency.code, used.month, used.month.days());
     let text = format!(
-        "{taken} of {budget} {code} are taken through {month}-{last_day}, {spent} are spent"
+        "{taken} of {budget} {code} are committed through {month}-{last_day}, {spent} are spent"
     );
     if used.taken_next_micros <= used.taken_micros {
         return Some(text);
     }
     let taken_next = format_cents(used.taken_next_micros);
-    Some(format!("{text}; {taken_next} are taken in {}", month.next().name()))
+    Some(format!("{text}; {taken_next} are committed in {}", month.next().name()))
 }
 
 /// Gives the reason of the provider's first doubted region, the number of further ones, and the remedy.

@@ -314,3 +314,13 @@ pub(crate) fn drop_store(draft: &mut Draft, store: &Name) -> bool {
     rows.iter().for_each(|row| set_copy(draft, row, store, None));
     rows.len() < limit::BATCH_MAX
 }
+
+impl State {
+    /// The store from which a backup is read: `wanted`, or any that has it intact.
+    ///
+    /// # Errors
+    /// If that store has no complete copy.
+    pub fn store_to_read(&self, backup: BackupId, wanted: Option<Name>) -> Result<Name, Rejected> {
+        find_complete(self, backup, wanted).map(|(_, store)| store)
+    }
+}

@@ -150,6 +150,10 @@ impl ResourceCommand for BackupCommand {
                     .grows()
                     .needs_if(is_new, Feature::GuestIdentity)
                     .needs_if(has_limits, Feature::RateLimits)
+                    .needs_if(
+                        backups.iter().any(|(it, _)| it.spec.start_delay_s > 0),
+                        Feature::StartDelays,
+                    )
             }
             BackupCommand::Expire(_)
             | BackupCommand::Progress { .. }

@@ -180,6 +180,10 @@ impl Manifest {
             Arc::make_mut(&mut self.spec).disk_limits = DiskLimits::default();
         }
 
+        if !state.has(Feature::StartDelays) && self.spec.start_delay_s > 0 {
+            Arc::make_mut(&mut self.spec).start_delay_s = 0;
+        }
+
         if !state.has(Feature::Recoveries) {
             (self.was_on, self.far_host) = (None, None);
         }

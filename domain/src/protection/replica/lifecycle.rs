@@ -164,3 +164,9 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         }
     });
 }
+
+/// Follows a VM to another project.
+pub(crate) fn project_changed(draft: &mut Draft, id: VmId) {
+    // Every change sets the project.
+    change(draft, id, |_, _| {});
+}

@@ -247,6 +247,7 @@ pub(crate) fn create_volume(
         retention: None,
         project_deleted: false,
         first_id,
+        memory_of: None,
         created_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
     };

@@ -133,6 +133,7 @@ impl ResourceCommand for RestoreCommand {
                 facts
                     .needs_if(spec.encrypt, crate::Feature::Encryption)
                     .needs_if(!spec.disk_limits.is_unlimited(), crate::Feature::RateLimits)
+                    .needs_if(spec.start_delay_s > 0, crate::Feature::StartDelays)
                     .needs_if(spec.needs_new_hardware(), crate::Feature::AnyGuest)
                     .needs_if(
                         spec.hardware_version == crate::vm::HardwareVersion::V3,

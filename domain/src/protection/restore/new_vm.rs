@@ -29,6 +29,7 @@ pub(super) fn create_for_test(draft: &mut Draft, source: &Source) -> Result<(), 
         LabelKey::new(EXEMPT_LABEL).into_iter().map(|key| (key, reason.clone())).collect();
     (spec.run_policy, spec.failover) = (RunPolicy::Manual, Failover::Stay);
     spec.failover_after.clear();
+    spec.start_delay_s = 0;
     spec.devices.clear();
     spec.placement.near.clear();
     spec.placement.apart_from.clear();

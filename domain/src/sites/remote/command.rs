@@ -119,6 +119,7 @@ impl ResourceCommand for RemoteCommand {
                         Feature::Hotplug,
                     )
                     .needs_if(!offer.spec.disk_limits.is_unlimited(), Feature::RateLimits)
+                    .needs_if(offer.spec.start_delay_s > 0, Feature::StartDelays)
                     .needs_if(offer.first_id.is_some(), Feature::GuestIdentity)
                     .needs_if(
                         offer.volumes.iter().any(|it| it.first_id.is_some()),

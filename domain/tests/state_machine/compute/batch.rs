@@ -123,6 +123,7 @@ fn batch_of_a_project_affects_only_its_vms() {
         secret_sha256: Digest::sha256(b"x"),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     world.apply_as_admin(Command::Credential(member)).unwrap();
     let mut delete_batch = |project: Option<&str>| {

@@ -203,6 +203,7 @@ fn project_gets_only_its_share_of_volumes() {
         secret_sha256: Digest::sha256(b"member"),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     world.apply_as_admin(Command::Credential(create)).unwrap();
     // Skips the invariant checks, which are slow.

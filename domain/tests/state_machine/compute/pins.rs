@@ -95,6 +95,7 @@ fn role_in_a_project_neither_sets_nor_removes_a_pin() {
             secret_sha256: Digest::sha256(b"tenant"),
             expires_wall_ms: 0,
             only: None,
+            is_invitation: false,
         };
         world.apply_as_admin(Command::Credential(create)).unwrap();
 

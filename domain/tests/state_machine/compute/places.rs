@@ -227,6 +227,7 @@ fn members_of_a_project_need_no_offered_labels() {
         secret_sha256: Digest::sha256(b"member"),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     world.apply_as_admin(Command::Credential(member)).unwrap();
     override_ms(&mut world, &[]).unwrap();

@@ -51,6 +51,7 @@ fn create_credential(n: u128, project: &str) -> Command {
         secret_sha256: Digest::sha256(&n.to_le_bytes()),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     })
 }
 

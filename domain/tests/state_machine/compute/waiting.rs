@@ -63,6 +63,7 @@ fn alert_fires_before_a_credential_expires() {
             secret_sha256: Digest::sha256(text.as_bytes()),
             expires_wall_ms: FIRST_WALL_MS + days * DAY_MS,
             only: None,
+            is_invitation: false,
         };
         world.apply_as_admin(Command::Credential(create)).unwrap();
     }

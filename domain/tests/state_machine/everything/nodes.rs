@@ -9,6 +9,7 @@ use novacron_domain::{
     canary::CanaryCommand,
     cluster::ClusterCommand,
     disk::CopyReport,
+    disk::{MemoryTask, MemoryUse},
     host::{Capability, Capacity, DiskUsage, Fencing, Grant, Host, HostCommand, Schedule},
     instance::{
         Action, EndReason, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint,
@@ -102,7 +103,13 @@ impl Walk {
         let state = self.state(at);
         let fence = state.hosts[&host].fence;
         let is_known = |it: &Capability| {
-            if matches!(it, Capability::ListDisks | Capability::RateLimits | Capability::Hotplug) {
+            if matches!(
+                it,
+                Capability::ListDisks
+                    | Capability::RateLimits
+                    | Capability::Hotplug
+                    | Capability::SavedMemory
+            ) {
                 return state.protocol_version > 7;
             }
             !matches!(
@@ -257,7 +264,7 @@ impl Walk {
                 Failure { permanent: false, message: NO_SITE_LEASE.to_owned(), refused: false };
             Report { failure: Some(failure), ..seen }
         } else {
-            let Some(report) = result_of(action, row, vm, seen) else { return };
+            let Some(report) = result_of(action, &state, row, vm, seen) else { return };
             report
         };
         let is_running = report.observed == ObservedState::Running;
@@ -385,7 +392,13 @@ fn replica_host(state: &State, row: &Replica, live: &[HostId]) -> Option<HostId>
 }
 
 /// The report that follows a successful action. `seen` is the report before it.
-fn result_of(action: Action, row: &Instance, vm: &Vm, seen: Report) -> Option<Report> {
+fn result_of(
+    action: Action,
+    state: &State,
+    row: &Instance,
+    vm: &Vm,
+    seen: Report,
+) -> Option<Report> {
     use ObservedState::{Absent, Arrived, Paused, Ready, Running, Stopped};
     let changes = if row.rental.is_some() { 0 } else { vm.changes };
     let running = Report { observed: Running, generation: Some(vm.generation), ..seen.clone() };
@@ -406,7 +419,17 @@ fn result_of(action: Action, row: &Instance, vm: &Vm, seen: Report) -> Option<Re
         Action::Pause => Report { observed: Paused, ..seen },
         Action::Observe => Report { observed: Arrived, ..seen },
         Action::Abort => Report { send_aborted: true, ..seen },
-        Action::Reconfigure => Report { changes, ..seen },
+        Action::Reconfigure => match state.disks_of(vm).memory {
+            Some(MemoryTask { layer, purpose: MemoryUse::Save, .. }) => {
+                Report { changes, frozen: layer, ..seen }
+            }
+            Some(MemoryTask { layer, purpose: MemoryUse::Suspend, .. })
+                if row.phase == Phase::Running =>
+            {
+                Report { changes, frozen: layer, observed: Paused, ..seen }
+            }
+            Some(_) | None => Report { changes, ..seen },
+        },
         Action::Release | Action::ReleaseKeepingDisks | Action::ReleaseRetaining => {
             Report { observed: Absent, released: vm.deleting, ..seen }
         }

@@ -209,6 +209,18 @@ impl Walk {
             |it: &&Arc<novacron_domain::volume::Volume>| it.attached.is_none_or(|it| it.vm == vm);
         let volume = self.rng.choose(state.volumes.values().filter(is_free));
         let snapshot = self.rng.choose(state.snapshots_of(vm).map(|it| it.name.clone()));
+        if state.has(novacron_domain::Feature::SavedMemory) && self.rng.one_in(4) {
+            let volume = self.new_id();
+            return Some(Command::Snapshot(match self.rng.below(5) {
+                0 | 1 => {
+                    SnapshotCommand::CreateWithMemory { vm, name: name("live"), volume, operation }
+                }
+                2 => SnapshotCommand::Suspend { vm, volume, operation },
+                3 => SnapshotCommand::RollBack { vm, name: name("live"), operation },
+                _ => SnapshotCommand::DiscardMemory { vm },
+            }));
+        }
+
         let command = match (self.rng.below(12), volume) {
             (0 | 1, _) => SnapshotCommand::Create {
                 vm,

@@ -42,6 +42,7 @@ fn create_holder(action: Action, role: Role) -> Command {
         secret_sha256: Digest::sha256(b"help"),
         expires_wall_ms: 0,
         only: Some(Only::Vms(grant(action).into())),
+        is_invitation: false,
     })
 }
 

@@ -50,6 +50,7 @@ fn credential(n: u128, object_name: &str, role: Role, project_name: &str) -> Com
         secret_sha256: Digest::sha256(&n.to_be_bytes()),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     })
 }
 

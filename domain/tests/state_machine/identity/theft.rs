@@ -30,6 +30,7 @@ fn create_replacement(world: &mut World, credential: u128, credential_name: &str
         secret_sha256: Digest::ZERO,
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     world.apply_as_admin(Command::Credential(create)).unwrap();
 }
@@ -209,6 +210,7 @@ fn second_report_revokes_the_first_reporter() {
         secret_sha256: Digest::ZERO,
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     send(&mut world, 9, Command::Credential(create)).unwrap();
     send(&mut world, 10, begin(true)).unwrap();

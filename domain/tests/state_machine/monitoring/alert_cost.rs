@@ -118,7 +118,7 @@ fn budget_alert_names_the_amounts_and_the_end_of_the_month() {
     set_project_budget(&mut world, "default", Patch::Set(9_000_000));
     world.tick(5_000);
     // About 386 hours of November are left.
-    let detail = "(project default: 3.86 of 9.00 USD are taken through 2023-11-30, 0.00 are spent; 7.44 are taken in December)";
+    let detail = "(project default: 3.86 of 9.00 USD are committed through 2023-11-30, 0.00 are spent; 7.44 are committed in December)";
     assert_summary(&world, "budget-80", &["at least 80 %", detail]);
 }
 

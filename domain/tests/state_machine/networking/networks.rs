@@ -79,6 +79,7 @@ fn add_shop(world: &mut World) {
         secret_sha256: Digest::sha256(b"shop"),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     admin(world, Command::Credential(create)).unwrap();
 }

@@ -94,6 +94,7 @@ pub(crate) fn send_as_member(
         secret_sha256: Digest::sha256(&index.to_be_bytes()),
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     send(world, Command::Credential(create)).unwrap();
     world.apply(Principal::Credential(credential), None, command).reply.map_err(|it| it.reason)

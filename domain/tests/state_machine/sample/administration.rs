@@ -1,14 +1,19 @@
-//! Samples of the commands for receivers, pools and readings.
+//! Samples of the commands for an administrator's routine, such as receivers and pools.
 
 use novacron_domain::{
     Revision,
     alert::{AlertCommand, Reading, Severity, Signal, Subject},
+    credential::CredentialCommand,
     envelope::Command,
+    id::Digest,
     pool::{PoolCommand, PoolDefinition},
+    principal::Role,
     receiver::{Receiver, ReceiverCommand, ReceiverKind},
+    snapshot::SnapshotCommand,
+    vm::{Network, SpecPatch, VmCommand, VmSpec},
 };
 
-use crate::world::{id, name};
+use crate::world::{id, name, spec};
 
 pub fn receiver() -> Receiver {
     Receiver {
@@ -47,5 +52,47 @@ pub(super) fn commands() -> [Command; 7] {
         }),
         Command::Pool(PoolCommand::Delete { name: name("added") }),
         Command::Alert(AlertCommand::Measured { host: id(1), readings: vec![reading] }),
+    ]
+}
+
+/// The commands for saved memory, start delays, moves between projects and invitations.
+pub(super) fn weekly_tasks() -> [Command; 8] {
+    let (vm, volume, operation) = (id(2), id(4), id(3));
+    let [invitation_sha256, secret_sha256] = [b"one", b"two"].map(|it| Digest::sha256(it));
+
+    let delayed = VmSpec { failover_after: vec![name("db")], start_delay_s: 30, ..spec() };
+    let patch = SpecPatch { full_spec: Some(delayed.into()), ..SpecPatch::default() };
+    [
+        Command::Snapshot(SnapshotCommand::CreateWithMemory {
+            vm,
+            name: name("live"),
+            volume,
+            operation,
+        }),
+        Command::Snapshot(SnapshotCommand::Suspend { vm, volume, operation }),
+        Command::Snapshot(SnapshotCommand::RollBackDisks { vm, name: name("live"), operation }),
+        Command::Snapshot(SnapshotCommand::DiscardMemory { vm }),
+        Command::Vm(VmCommand::Update { vm, patch: patch.into(), etag: None }),
+        Command::Vm(VmCommand::Move {
+            vm,
+            project: name("p"),
+            name: Some(name("shop")),
+            network: Some(Network::Nat),
+        }),
+        Command::Credential(CredentialCommand::Create {
+            credential: id(9),
+            name: name("guest"),
+            role: Role::Viewer,
+            scope: Default::default(),
+            secret_sha256: invitation_sha256,
+            expires_wall_ms: 0,
+            only: None,
+            is_invitation: true,
+        }),
+        Command::Credential(CredentialCommand::AcceptInvitation {
+            credential: id(9),
+            invitation_sha256,
+            secret_sha256,
+        }),
     ]
 }

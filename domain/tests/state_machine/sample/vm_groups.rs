@@ -61,6 +61,7 @@ pub fn commands() -> Vec<Command> {
         secret_sha256: Digest::ZERO,
         expires_wall_ms: 0,
         only: Some("load:web".parse().unwrap()),
+        is_invitation: false,
     });
     let groups = groups.into_iter().map(Command::VmGroup);
     groups.chain(schedules.map(Command::VmSchedule)).chain([credential]).collect()

@@ -150,7 +150,11 @@ fn read_drive(vm: &mut ForeignVm, drive: Element<'_>) {
     }
 
     if !is_disk(drive) {
-        Some(&disk.location).filter(|it| !it.is_empty()).inspect(|it| vm.lose_cd(&key, it));
+        if drive.peek("device") == Some("floppy") {
+            vm.lose(&key, &disk.location, "the floppy drive is left out");
+        } else if !disk.location.is_empty() {
+            vm.lose_cd(&key, &disk.location);
+        }
         return drive.consume();
     }
     if disk.location.is_empty() {

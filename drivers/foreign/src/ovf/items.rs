@@ -130,7 +130,11 @@ impl<'a> Reader<'a, '_> {
         let vcpus = u32::try_from(quantity(item, key)?).unwrap_or(u32::MAX);
         self.vm.set_vcpus(key, &vcpus.to_string(), vcpus);
 
-        let cores = item.text("CoresPerSocket");
+        // Without it, VMware gives each vCPU a socket, and VirtualBox has one socket.
+        let has_one_socket = self.root.search("Machine").next().is_some();
+        let default = if has_one_socket { "" } else { "1" };
+        let cores =
+            Some(item.text("CoresPerSocket")).filter(|it| !it.is_empty()).unwrap_or(default);
         if cores.parse().is_ok_and(|cores: u32| (1..vcpus).contains(&cores)) {
             self.vm.lose_sockets(&format!("{key} CoresPerSocket"), cores);
         }
@@ -216,7 +220,7 @@ impl<'a> Reader<'a, '_> {
         };
         let size_bytes = disk.and_then(|it| {
             to_bytes(
-                it.peek("capacity")?.parse().ok()?,
+                self.with_property(it.peek("capacity")?)?.parse().ok()?,
                 it.peek("capacityAllocationUnits").unwrap_or("byte"),
             )
         });
@@ -252,6 +256,14 @@ impl<'a> Reader<'a, '_> {
         });
         item.ignore("VirtualQuantity");
         Ok(())
+    }
+
+    /// Replaces `${KEY}` by the default of that property.
+    fn with_property(&self, text: &'a str) -> Option<&'a str> {
+        let Some(key) = text.strip_prefix("${").and_then(|it| it.strip_suffix('}')) else {
+            return Some(text);
+        };
+        self.root.search("Property").find(|it| it.peek("key") == Some(key))?.peek("value")
     }
 
     fn empty_disk(&mut self, key: &str, resource: &str, size_bytes: Option<u64>) {

@@ -197,6 +197,7 @@ impl LiveDisks<'_> {
                 HoldReason::Frozen => {}
                 HoldReason::Stream if self.transfers.is_streaming(id) => return Ok(()),
                 HoldReason::Stream => self.undo_stream(&domain)?,
+                HoldReason::Memory(disks, layer) => self.abandon_saving(&domain, &disks, layer)?,
                 HoldReason::MergePivot(file) => self.finish_merge_pivot(record, &domain, &file)?,
                 HoldReason::Snapshot(snapshot) => {
                     return self.finish_snapshot(id, record, &domain, &snapshot);

@@ -68,51 +68,71 @@ struct NewLayer {
 }
 
 impl LiveDisks<'_> {
-    /// Takes the snapshots whose layers the guest does not have yet, in order.
+    /// Takes the snapshots below `until` whose layers the guest does not have yet, in order.
     pub(crate) fn take_snapshots(
         &self,
         launch: &LaunchSpec,
         record: &mut Record,
         domain: &Domain,
-        is_running: bool,
+        (is_running, until): (bool, Layer),
     ) -> Result<(), DriverError> {
         let newest = launch.disks.kept_layers.last();
-        for layer in &launch.disks.kept_layers {
-            let attached = live::disks(domain)?;
-            let mut disks = Vec::new();
-            let mut pending = Vec::new();
-            for desired in self.stores.desired_disks(launch)? {
-                let disk = desired.disk;
-                let (top, target) =
-                    self.guest_top(&attached, &disk)?.ok_or_else(|| disk_not_attached(&disk))?;
-                if *layer > top && disk.is_in_snapshot(*layer) {
-                    pending.extend(disk.layered().map(|disk| NewLayer { disk, target, top }));
-                    disks.push(disk);
-                }
-            }
-            if disks.is_empty() {
-                continue;
-            }
+        for layer in launch.disks.kept_layers.iter().filter(|layer| **layer < until) {
             let policy = FreezePolicy {
                 is_running,
                 is_required: launch.disks.must_freeze && Some(layer) == newest,
             };
 
-            self.create_layers(launch, record, domain, *layer, &pending)?;
-            let take = |record: &mut Record| match pending.len() == disks.len() {
-                true => self.switch_to_layer(domain, &disks, *layer),
-                false => self.snapshot_paused(launch.vm, record, domain, (&disks, *layer)),
-            };
-            let taken = self.freeze_and_snapshot(launch, record, domain, (*layer, &take), policy);
-            // A snapshot that holds the guest is finished later, with these files.
-            if taken.is_err() && !matches!(record.held, Some(HoldReason::Snapshot(_))) {
-                for NewLayer { disk, top, .. } in &pending {
+            self.with_new_layer(launch, record, (domain, *layer), |record, disks| {
+                let take = |record: &mut Record| match disks.iter().all(|it| it.layered().is_some())
+                {
+                    true => self.switch_to_layer(domain, disks, *layer),
+                    false => self.snapshot_paused(launch.vm, record, domain, (disks, *layer)),
+                };
+                self.freeze_and_snapshot(launch, record, domain, (*layer, &take), policy)
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Creates the files of a layer, and calls `take` with the disks that lack it. Does nothing if none does.
+    pub(crate) fn with_new_layer(
+        &self,
+        launch: &LaunchSpec,
+        record: &mut Record,
+        (domain, layer): (&Domain, Layer),
+        take: impl FnOnce(&mut Record, &[Disk]) -> Result<(), DriverError>,
+    ) -> Result<(), DriverError> {
+        let attached = live::disks(domain)?;
+        let mut disks = Vec::new();
+        let mut pending = Vec::new();
+        for desired in self.stores.desired_disks(launch)? {
+            let disk = desired.disk;
+            let (top, target) =
+                self.guest_top(&attached, &disk)?.ok_or_else(|| disk_not_attached(&disk))?;
+            if layer > top && disk.is_in_snapshot(layer) {
+                pending.extend(disk.layered().map(|disk| NewLayer { disk, target, top }));
+                disks.push(disk);
+            }
+        }
+        if disks.is_empty() {
+            return Ok(());
+        }
+
+        self.create_layers(launch, record, domain, layer, &pending)?;
+        let taken = take(record, &disks);
+
+        // A snapshot that holds the guest is finished later, with these files.
+        let is_held = matches!(record.held, Some(HoldReason::Snapshot(_) | HoldReason::Memory(..)));
+        if taken.is_err() && !is_held {
+            let attached = live::disks(domain)?;
+            for NewLayer { disk, top, .. } in &pending {
+                if top_and_target(&attached, &disk.to_disk()).is_none_or(|(now, _)| now < layer) {
                     self.remove_blank_layers(record, disk, *top, |_| true)?;
                 }
             }
-            taken?;
         }
-        Ok(())
+        taken
     }
 
     fn create_layers(
@@ -155,7 +175,7 @@ impl LiveDisks<'_> {
     }
 
     /// Switches those of the disks that are files to their existing `layer`, unless the guest has it.
-    pub(super) fn switch_to_layer(
+    pub(crate) fn switch_to_layer(
         &self,
         domain: &Domain,
         disks: &[Disk],

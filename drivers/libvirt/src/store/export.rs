@@ -29,14 +29,33 @@ impl Export {
         Export::open_shared(file, access, sockets).map(|(export, [])| export)
     }
 
+    /// Like `open`, for a long run of large requests. They bypass the page cache if the file system can do that.
+    pub(crate) fn open_direct(
+        file: (&Path, FileKind),
+        access: Access,
+        sockets: &Path,
+    ) -> io::Result<Export> {
+        let direct = Export::start(file, (access, &["--cache=none", "--aio=native"]), sockets);
+        direct.map(|(export, [])| export).or_else(|_| Export::open(file, access, sockets))
+    }
+
     /// Like `open`, with further connections for other clients, which negotiate by themselves.
     pub(crate) fn open_shared<const N: usize>(
-        (file, kind): (&Path, FileKind),
+        file: (&Path, FileKind),
         access: Access,
+        sockets: &Path,
+    ) -> io::Result<(Export, [io::Result<UnixStream>; N])> {
+        Export::start(file, (access, &[]), sockets)
+    }
+
+    fn start<const N: usize>(
+        (file, kind): (&Path, FileKind),
+        (access, options): (Access, &[&str]),
         sockets: &Path,
     ) -> io::Result<(Export, [io::Result<UnixStream>; N])> {
         DirBuilder::new().recursive(true).mode(0o700).create(sockets)?;
         let mut command = Command::new("qemu-nbd");
+        command.args(options);
         encryption::unlock(die_with_parent(&mut command).stdin(Stdio::null()), file)?;
         let mut server =
             Server::start(command, (file, qemu_format(kind)), (access, N + 1), sockets)?;

@@ -137,8 +137,11 @@ impl CallContext {
     fn open_top_layer(&self, launch: &LaunchSpec, disk: DiskId) -> Result<OpenDisk, DriverError> {
         let source = self.writable_disks(launch, &[disk])?.remove(&disk);
         let source = source.ok_or_else(|| missing(launch, Part::Disk(disk)))?;
-        let export =
-            Export::open((&source.0, source.1), Access::Write, &self.files().socket_directory());
+        let export = Export::open_direct(
+            (&source.0, source.1),
+            Access::Write,
+            &self.files().socket_directory(),
+        );
         Ok(OpenDisk { disk, fence: launch.fence, export: export.map_err(io(DISK))?, source })
     }
 }

@@ -2,12 +2,17 @@
 //!
 //! The source's QEMU sends its memory into a socket, and mirrors each disk's top layer by NBD into another. The target's
 //! libvirt restores the memory as a saved guest, with a definition that the target has written itself.
+//!
+//! A snapshot with memory is the same stream, written to a volume (`save`) and read from it (`wake`).
 
 mod hardware;
 mod incoming;
+mod memory_volume;
 mod outgoing;
 mod qemu;
+mod save;
 mod saved_guest;
+mod wake;
 
 use std::{os::unix::net::UnixStream as StdUnixStream, path::PathBuf, time::Duration};
 
@@ -47,6 +52,14 @@ impl Link {
 
 fn conflict(message: impl Into<String>) -> DriverError {
     DriverError::new(ErrorKind::Conflict, message)
+}
+
+/// Adds a remedy to an error that another attempt would get too.
+fn with_remedy(error: DriverError, remedy: &str) -> DriverError {
+    match error.kind == ErrorKind::Conflict {
+        true => conflict(format!("{}; {remedy}", error.message)),
+        false => error,
+    }
 }
 
 pub(super) fn open(

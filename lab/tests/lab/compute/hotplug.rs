@@ -69,6 +69,10 @@ async fn guest_grows_and_migrates_without_a_reboot() {
     let grown = (boot, 3, mib + 384);
     await_guest(&user, &grown);
 
+    user.check("novacron vm suspend db; sleep 5; novacron vm start db", 0, &[]);
+    await_guest(&user, &grown);
+    super::saved_memory::await_right_clock(&user);
+
     user.until("novacron vm migrate db --to other --live", "migrated");
     await_guest(&far_user, &grown);
     far_user.check("novacron vm update db --vcpus 2", 0, &["cannot give vCPUs back"]);

@@ -136,7 +136,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
         force,
     };
     let stopped = act!(&client, stop_vm, stop(false).await);
-    assert_eq!(stopped.message, "the guest shut itself down");
+    assert_eq!(stopped.message, "clean shutdown");
     assert!(cluster.guest_pids(vm_node).is_empty());
     act!(&client, start_vm, action(&client, "web").await);
     await_console(&client, "web", "GUEST-UP", 4).await;

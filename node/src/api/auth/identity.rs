@@ -57,7 +57,9 @@ pub(in crate::api) fn identify_secret(
         PresentedSecret::Credential(id, hash) => {
             let known = state.credentials.get(&id);
             // Comparing hashes leaks nothing about the secret through timing.
-            if known.is_none_or(|credential| credential.secret_sha256 != hash) {
+            if known.is_none_or(|credential| {
+                credential.secret_sha256 != hash || credential.is_invitation()
+            }) {
                 return unknown(errors::unauthenticated("the credential is unknown here"));
             }
             (id, None)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::{
-    credential::Credential,
+    credential::{Credential, CredentialCommand, unknown_invitation_error},
     envelope::Command,
     id::{CredentialId, Digest},
     principal::Principal,
@@ -18,7 +18,7 @@ use crate::{
     api::{
         auth::{self, AuthError, Caller},
         errors,
-        secret::{format_session_secret, random_secret},
+        secret::{format_bearer, format_session_secret, parse_invitation, random_secret},
     },
     clock::wall_ms,
 };
@@ -45,6 +45,36 @@ impl CallerStore {
         }?;
         let code = caller.session.map(|(_, code)| code);
         self.create_session(&caller, |session| SessionCommand::Open { session, code }).await
+    }
+
+    /// Exchanges an invitation for its credential, and returns that. As for a sign-in, an unknown one never reaches the
+    /// log.
+    pub(in crate::api) async fn accept_invitation(&self, text: &str) -> Result<String, Status> {
+        let malformed =
+            || errors::unauthenticated("the invitation is incomplete; open the whole link");
+        let (credential, invitation_sha256) = parse_invitation(text).ok_or_else(malformed)?;
+
+        let view = self.store.read(Consistency::Linearizable).await.map_err(errors::read_failed)?;
+        if view.state.invitation(credential, invitation_sha256, wall_ms()).is_none() {
+            return Err(errors::rejected(unknown_invitation_error()));
+        }
+
+        let secret = random_secret();
+        let secret_sha256 = Digest::sha256(secret.as_bytes());
+        self.propose_as_node(CredentialCommand::AcceptInvitation {
+            credential,
+            invitation_sha256,
+            secret_sha256,
+        })
+        .await?;
+        Ok(format_bearer(credential, &secret))
+    }
+
+    /// The API addresses of the nodes at the site.
+    pub(in crate::api) fn endpoints(&self) -> Vec<String> {
+        let view = self.store.view();
+        let near = view.state.nodes.values().filter(|node| !view.state.is_far(node.id));
+        near.map(|node| node.api_address.clone()).collect()
     }
 
     /// Makes a code with which a browser can sign in as the caller.

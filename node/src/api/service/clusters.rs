@@ -2,6 +2,7 @@
 
 mod activities;
 mod backups;
+mod capacity;
 mod maintenance;
 mod theft;
 mod upkeep;
@@ -241,6 +242,7 @@ impl Clusters for Api {
             vms: saturating_u32(state.vms.len()),
             open_operations: saturating_u32(state.unfinished_operation_count()),
             activities: activities::list(state),
+            capacity: capacity::of_cluster(state),
             guarded_hosts: self.hosts.iter().filter_map(|host| guarded_host(state, host)).collect(),
             ..summary
         }))

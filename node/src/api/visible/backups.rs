@@ -2,13 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use actors::{FileReplies, FileSessions};
 use domain::{
-    backup::{Backup, BackupStatus, TestOptions},
+    backup::{Backup, BackupStatus, Manifest, TestOptions},
     deleted_vm::DeletedVm,
-    id::BackupId,
+    host::Host,
+    id::{BackupId, Digest},
     name::Name,
+    node::Node,
     rejected::{Reason, Rejected},
-    vm::Vm,
+    vm::{Vm, demand_refusal},
 };
 use proto::{convert, v1};
 
@@ -53,6 +56,61 @@ impl CallerView {
             let message = format!("{missing}, and no VM of that name has a complete backup");
             Rejected::new(Reason::NotFound, message).into()
         })
+    }
+
+    /// A complete backup that has disks, and the store from which to read it.
+    pub(in crate::api) fn readable_backup(
+        &self,
+        project: &str,
+        text: &str,
+        store: &str,
+    ) -> Result<(&Manifest, Name), Refused> {
+        let row = self.backup_or_newest(project, text)?;
+        let store = self.state().store_to_read(row.id(), convert::optional_name("store", store)?);
+        let store = store.map_err(|mut refusal| {
+            self.redact_message(&mut refusal.message);
+            refusal
+        })?;
+
+        if row.manifest.disks().is_empty() {
+            return Err(Rejected::new(Reason::BackupState, "the backup has no disks").into());
+        }
+        Ok((&row.manifest, store))
+    }
+
+    /// The nodes that may read a backup's disks, in an order that is the same on every node. So a backup has one session.
+    pub(in crate::api) fn backup_readers(&self, manifest: &Manifest) -> Vec<&Node> {
+        let state = self.state();
+        let present = state.vms.get(&manifest.vm).map(|vm| &vm.spec);
+        let is_allowed = |host: &Host| {
+            let mut specs = present.into_iter().chain([&manifest.spec]);
+            specs.all(|spec| demand_refusal(state, &spec.placement, host).is_none())
+        };
+
+        let hosts =
+            state.hosts.values().filter(|host| host.machine().is_some() && host.is_reachable());
+        let ids: BTreeSet<_> =
+            hosts.filter(|host| is_allowed(host)).map(|host| host.node).collect();
+        let mut nodes: Vec<_> = ids.into_iter().filter_map(|id| self.node(id)).collect();
+
+        // A far node pays for the traffic, and may be somebody else's machine.
+        nodes.sort_by_cached_key(|node| {
+            (
+                state.is_far(node.id),
+                Digest::sha256(format!("{}.{}", manifest.id, node.id).as_bytes()),
+            )
+        });
+        nodes
+    }
+
+    /// See [`FileSessions::request`].
+    pub(in crate::api) async fn request_files(
+        &self,
+        sessions: &FileSessions,
+        backup: (&Manifest, &Name),
+        request: backup_job::files::Request,
+    ) -> Result<FileReplies, backup_job::Failure> {
+        sessions.request(self.state(), backup, request).await
     }
 
     fn backup_by_id(&self, project: &Name, text: &str) -> Result<Option<&Backup>, Refused> {

@@ -2,6 +2,7 @@
 
 use actors::ImageFiles;
 use domain::{
+    disk::DiskId,
     id::{HostId, VolumeId},
     name::Name,
     rejected::{Reason, Rejected},
@@ -96,6 +97,61 @@ impl CallerView {
     /// A VM's snapshots, ordered by name.
     pub(in crate::api) fn snapshots(&self, vm: &Vm) -> impl Iterator<Item = &Snapshot> {
         self.state().snapshots_of(vm.id).map(|row| &**row)
+    }
+
+    /// A disk of a snapshot by its name, with its size in MiB. An empty name is the root disk's.
+    pub(in crate::api) fn disk_of_snapshot(
+        &self,
+        vm: &Vm,
+        row: &Snapshot,
+        name: &str,
+    ) -> Result<(DiskId, u32), Refused> {
+        let own = match name.parse() {
+            Ok(DiskId::Data(at)) => {
+                row.spec.disks.get(usize::from(at)).map(|it| (DiskId::Data(at), it.size_mib))
+            }
+            _ if name.is_empty() || name == "root" => {
+                Some((DiskId::Root, row.spec.root_disk_mib.max(vm.image_disk_mib)))
+            }
+            Ok(DiskId::Root | DiskId::Volume(_)) | Err(_) => None,
+        };
+
+        // The host reads only the volumes that the VM has now.
+        let volume = || {
+            let mut volumes = self
+                .state()
+                .volumes_of(vm.id)
+                .filter(|it| row.volumes.iter().any(|(id, _)| *id == it.id));
+            let found = volumes
+                .find(|it| it.name.as_str() == name || DiskId::Volume(it.id).to_string() == name)?;
+            Some((DiskId::Volume(found.id), found.size_mib))
+        };
+        Ok(own.or_else(volume).ok_or_else(|| {
+            convert::invalid("disk", "names no disk of the snapshot that the VM has now")
+        })?)
+    }
+
+    /// Checks that a VM's root disk can become an image with this name. Returns whether that disk has any content.
+    pub(in crate::api) fn check_capture(&self, vm: &Vm, name: &Name) -> Result<bool, Refused> {
+        let state = self.state();
+        let namesake =
+            state.image_in(&vm.project, name).filter(|it| it.project.is_some() && !it.retired);
+        if namesake.is_some() {
+            return Err(Rejected::new(
+                Reason::NameTaken,
+                format!("image {name} exists already; choose another name"),
+            )
+            .into());
+        }
+
+        let base = state.images.get(&vm.image);
+        if base.is_some_and(|image| image.is_kernel()) {
+            let message = format!("VM {} boots from a kernel, which is not on its disk", vm.name);
+            return Err(Rejected::new(Reason::VmState, message).into());
+        }
+
+        // The VMs of simulated hosts may have no disk at all.
+        Ok(base.is_some_and(|image| !image.files.is_empty()) || !vm.disk_origin().has_image())
     }
 
     /// A snapshot as the caller may see it.

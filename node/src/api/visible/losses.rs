@@ -212,7 +212,8 @@ fn assets((state, vm): (&State, &Vm), affected: Affected) -> BTreeSet<Asset> {
 
 fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<v1::Loss> {
     let mut kept = assets(new, affected);
-    if old.1.name != new.1.name {
+    let is_renamed = (&old.1.project, &old.1.name) != (&new.1.project, &new.1.name);
+    if is_renamed {
         kept.remove(&Asset::DnsName);
     }
     // Nothing reaches a VM without an address.
@@ -223,15 +224,35 @@ fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<
     if lost.contains(&Asset::Firewall) {
         lost.remove(&Asset::NotExposed);
     }
-    let is_renamed = old.1.name != new.1.name;
     let lost = lost.into_iter().map(|asset| describe(asset, old.1, new));
     let lost = lost.chain(new_vm::taken_name(new.0, new.1).filter(|_| is_renamed));
 
     let mut lost: Vec<_> = lost.collect();
+    if old.1.project != new.1.project {
+        lost.extend(left_in_project(old));
+    }
     if affected.protection {
         lost.extend(retention::weaker_policies(old, new));
     }
     lost.into_iter().map(|loss| vm_loss(old.1, loss)).collect()
+}
+
+/// Describes what stays behind when a VM moves to another project.
+fn left_in_project(
+    (state, vm): (&State, &Vm),
+) -> impl Iterator<Item = (&'static str, String)> + use<> {
+    let project = &vm.project;
+    let backups = state
+        .backups
+        .values()
+        .filter(|it| it.manifest.vm == vm.id && it.manifest.project == *project)
+        .count();
+    let backups = (backups > 0)
+        .then(|| ("backups", format!("leaves its backups ({backups}) in project {project}")));
+
+    let order = (!vm.spec.failover_after.is_empty())
+        .then(|| ("failover", "loses its start order".to_owned()));
+    backups.into_iter().chain(order)
 }
 
 fn vm_loss(vm: &Vm, (what, predicate): (&str, String)) -> v1::Loss {

@@ -311,7 +311,7 @@ fn fate_of_image(before: &State, row: &Row<Image>) -> Option<v1::Warning> {
     Some(about(old, what, format!("{subject} {fate}")))
 }
 
-/// Warns of a VM that gets an end, or loses its protection.
+/// Warns of a VM that gets an end, or loses its saved memory or its protection.
 fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<v1::Warning> {
     let mut warnings = Vec::new();
     let name = &new.name;
@@ -320,6 +320,11 @@ fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<v1::Warning> {
     if let Some(end) = new.spec.until_wall_ms.filter(|end| old_end.is_none_or(|old| *end < old)) {
         let message = format!("VM {name} is deleted at {}", convert::format_time(end));
         warnings.push(about(new, "expiry", message));
+    }
+    if old.is_some_and(|old| old.wake.is_some()) && new.wake.is_none() && !new.deleting {
+        let message =
+            format!("the suspended guest of VM {name} loses its memory, as in a power failure");
+        warnings.push(about(new, "reboot", message));
     }
     if old.is_some_and(|old| old.spec.deletion_protection) && !new.spec.deletion_protection {
         warnings.push(about(

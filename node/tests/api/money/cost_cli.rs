@@ -54,7 +54,7 @@ async fn budget_refuses_a_vm_and_the_reason_is_shown() {
         &[
             ("host cordon host-0001", 0, ""),
             ("host cordon host-0002", 0, ""),
-            ("provider get cloud", 0, "budget     0.00 of 500.00 USD are taken until"),
+            ("provider get cloud", 0, "budget     0.00 of 500.00 USD are committed until"),
             (
                 "project update default --budget 4000/h",
                 2,
@@ -70,7 +70,7 @@ async fn budget_refuses_a_vm_and_the_reason_is_shown() {
             (&format!("vm create web {rent} --dry-run"), 3, "over the budget of project default"),
             (&format!("vm create web {rent} --async"), 0, ""),
             ("vm why web", 0, "over the budget of project default"),
-            ("vm why web", 0, "budget of project default: 0.00 of 5.00 USD are taken until"),
+            ("vm why web", 0, "budget of project default: 0.00 of 5.00 USD are committed until"),
             (&format!("vm create job {rent} --until 60d"), 2, "must be at most 28d"),
             (&format!("vm create job {rent} --until 8h"), 0, "created"),
             ("vm get job", 0, "UNTIL"),

@@ -13,7 +13,9 @@ const ROWS: &[(&str, &[Act])] = &[
     ("power off", &[Act::Kill]),
     ("pause", &[Act::Pause]),
     ("set a schedule", &[Act::Schedule]),
+    ("suspend", &[Act::Suspend]),
     ("rename", &[Act::Rename]),
+    ("move to another project", &[Act::ChangeProject]),
     ("change labels or the description", &[Act::Update]),
     (
         "change CPUs, memory, or what else applies at the next start",
@@ -25,7 +27,9 @@ const ROWS: &[(&str, &[Act])] = &[
     ("grow or detach a volume", &[Act::ChangeVolume]),
     ("move disks or a volume", &[Act::MoveDisks]),
     ("encrypt them", &[Act::MoveDisks, Act::Encrypt]),
-    ("take a snapshot, a backup or an image, roll back", &[Act::Snapshot]),
+    ("take a snapshot, a backup or an image, export", &[Act::Snapshot]),
+    ("take a snapshot with memory", &[Act::SaveMemory]),
+    ("roll back", &[Act::Snapshot, Act::RollBack]),
     ("delete a snapshot", &[Act::DeleteSnapshot]),
     ("delete a diverged snapshot", &[Act::DeleteDivergedSnapshot]),
     ("clone", &[Act::Clone]),
@@ -71,6 +75,13 @@ const fn column(condition: Condition) -> (&'static str, &'static str) {
             "One of its volumes was found open after a restore, perhaps by another guest.",
         ),
         Condition::HostMachine => ("rented host", "It is the machine of a rented host."),
+        Condition::Suspended => (
+            "suspended",
+            "Its next start continues its guest from saved memory. If that is in a pool, it can migrate to another host.",
+        ),
+        Condition::PlainMemory => {
+            ("plain memory", "One of its snapshots has memory that is not encrypted.")
+        }
         Condition::Member => ("member", "It belongs to a VM group."),
         Condition::Replaceable => {
             ("unprotected", "It belongs to a VM group, and is not protected.")

@@ -11,7 +11,7 @@ use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
 /// Columns: reason, gRPC code, meaning, remedy.
-const NODE_REASONS: [(&str, Code, &str, &str); 22] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 24] = [
     (
         "COMPACTED",
         Code::OutOfRange,
@@ -77,6 +77,18 @@ const NODE_REASONS: [(&str, Code, &str, &str); 22] = [
         Code::FailedPrecondition,
         "The VM has no guest on its host at the moment.",
         "Start the VM, or wait until it has started.",
+    ),
+    (
+        "NO_BACKUP_READER",
+        Code::FailedPrecondition,
+        "No host can read the files of a backup now.",
+        "The message has each node's reason. Install `guestfish` and `libguestfs-xfs` on a host, or wait until one has 1 GiB free.",
+    ),
+    (
+        "BACKUP_UNREADABLE",
+        Code::FailedPrecondition,
+        "A file in a backup cannot be read.",
+        "The message says why. Try another store with `--from`, or attach the disks with `backup restore --attach-to`.",
     ),
     (
         "NO_DECISION",

@@ -8,6 +8,7 @@
 //! killed at any moment and repeated.
 
 pub mod disk_key;
+pub mod files;
 mod location;
 pub mod nbd;
 
@@ -147,6 +148,15 @@ pub enum Task {
     RenewLocks,
     /// Looks for a file whose content was replaced. Returns [`Output::Overwritten`], or [`Output::Done`] without one.
     FindOverwritten,
+    /// Serves the files on a backup's disks, as [`files`] describes. Returns [`Output::Done`] once it is idle.
+    Browse {
+        /// The backup.
+        backup: String,
+        /// The names of its disks, in the guest's order.
+        disks: Vec<String>,
+        /// The directory that gets the socket.
+        directory: PathBuf,
+    },
 }
 
 impl Task {

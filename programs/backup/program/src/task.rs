@@ -1,5 +1,6 @@
 //! Runs a job's task.
 
+mod browse;
 mod check;
 mod copy;
 mod prune;
@@ -72,6 +73,11 @@ pub fn run(job: Job) -> Result<Output> {
                 Err(failure)
             }
         },
+        Task::Browse { backup, disks, directory } => {
+            // The threads that serve the disks end only with the process.
+            let repository: &'static Repository = Box::leak(Box::new(open_cached(&store)?));
+            read(repository, |_| browse::run(repository, backup, disks, directory))
+        }
         Task::FindOverwritten => storage()?.find_overwritten(),
     }
 }

@@ -13,10 +13,13 @@ use crate::{
 /// Stands for an empty CD drive in a spec.
 pub const EMPTY_DRIVE: &str = "none";
 
-/// Completes a spec without disk limits or a hardware version from the one that it replaces or copies. An older client
+/// Completes a spec without disk limits, a start delay or a hardware version from the one that it replaces or copies. An older client
 /// drops these fields from a spec that it reads and writes back.
 pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
     spec.disk_limits = spec.disk_limits.or(super::disk_limits(old.disk_limits));
+    let old_delay =
+        (old.start_delay_s > 0 && !spec.failover_after.is_empty()).then_some(old.start_delay_s);
+    spec.start_delay_seconds = spec.start_delay_seconds.or(old_delay);
 
     if spec.hardware_version != 0 {
         return;

@@ -100,6 +100,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         description: spec.description,
         publish,
         disk_limits: super::read_disk_limits(spec.disk_limits.unwrap_or_default()),
+        start_delay_s: spec.start_delay_seconds.unwrap_or(0),
         ..base
     })
 }
@@ -126,6 +127,10 @@ pub fn read_rebuild(
 fn check_protocol(state: &State, spec: &v1::VmSpec) -> Result<(), Rejected> {
     if spec.disk_limits.is_some_and(|limits| limits != v1::DiskLimits::default()) {
         return state.ensure_protocol(Feature::RateLimits.protocol());
+    }
+
+    if spec.start_delay_seconds.is_some_and(|seconds| seconds > 0) {
+        return state.ensure_protocol(Feature::StartDelays.protocol());
     }
 
     let has_new_rules = |rules: &v1::PlacementRules| {

@@ -2,7 +2,7 @@
 
 use crate::{
     Session,
-    output::{Column, at, column, counts, list, mib, number, showing, wide},
+    output::{Column, at, column, counts, figure, list, mib, number, showing, wide},
 };
 
 pub(crate) const COLUMNS: &[Column] = &[
@@ -40,6 +40,12 @@ pub(crate) const COLUMNS: &[Column] = &[
         millicores.map_or_else(|_| "-".to_owned(), |it| (it / 1_000).to_string())
     }),
     wide("PHYSICAL MEMORY", |row| mib(row, "physicalMemoryMib")),
+    figure("ALLOCATED MILLICORES", |row| number(row, "usedCpuMillicores")),
+    figure("BOOKABLE MILLICORES", |row| number(row, "cpuMillicores")),
+    figure("ALLOCATED MEMORY MIB", |row| number(row, "usedMemoryMib")),
+    figure("BOOKABLE MEMORY MIB", |row| number(row, "memoryMib")),
+    figure("ALLOCATED DISK MIB", |row| number(row, "usedDiskMib")),
+    figure("BOOKABLE DISK MIB", |row| number(row, "diskMib")),
 ];
 
 /// Returns the columns. On a terminal, tables say that the percentages are what VMs were given, not what they use.

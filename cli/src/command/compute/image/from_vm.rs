@@ -1,9 +1,7 @@
 //! `image create --from-vm`: reads a snapshot of a VM's root disk, and uploads it.
 
-use std::os::unix::fs::FileExt;
-
 use anyhow::{Context, Result};
-use client::v1::{self, images_client::ImagesClient, snapshots_client::SnapshotsClient};
+use client::v1::{self, images_client::ImagesClient};
 use domain::image::VM_ORIGIN;
 use provision::Connection;
 use tempfile::NamedTempFile;
@@ -11,7 +9,10 @@ use tempfile::NamedTempFile;
 use super::{ensure_name_free, upload_and_create};
 use crate::{
     Session, call,
-    command::compute::{snapshot::Temporary, vm},
+    command::compute::{
+        snapshot::{self, Temporary},
+        vm,
+    },
     exit::Exit,
     progress::TransferBar,
     source::Source,
@@ -77,22 +78,8 @@ async fn download(session: &Session, snapshot: &Temporary) -> Result<NamedTempFi
     let unwritable = "cannot store the disk; check that TMPDIR has free space";
     let Temporary { project, vm, name } = snapshot.clone();
     let bar = TransferBar::start(&format!("reading VM {vm}"), None);
-    let mut request = v1::ReadSnapshotRequest { project, vm, snapshot: name, offset: 0 };
-    loop {
-        let range = call!(session, SnapshotsClient, read_snapshot, request.clone()).await?;
-        let mut rest = range.data.as_slice();
-        for extent in range.extents.iter().filter(|it| !it.zero) {
-            let data = rest
-                .split_off(..extent.length as usize)
-                .context("the node has sent too little data")?;
-            file.as_file().write_all_at(data, extent.offset).context(unwritable)?;
-        }
-        bar.advance(range.data.len() as u64);
-        if range.next_offset <= request.offset {
-            let bytes = file.as_file().metadata()?.len().max(u64::from(range.size_mib) << 20);
-            file.as_file().set_len(bytes).context(unwritable)?;
-            return Ok(file);
-        }
-        request.offset = range.next_offset;
-    }
+    let request = v1::ReadSnapshotRequest { project, vm, snapshot: name, ..Default::default() };
+
+    snapshot::download(session, request, file.as_file(), &bar, unwritable).await?;
+    Ok(file)
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::{
     budget,
     command::automation::advice::policy,
-    output::{Column, at, column, counts, list, number, wide, yes_no},
+    output::{Column, at, column, counts, figure, list, number, wide, yes_no},
     price,
     spec::disk_limits,
 };
@@ -65,6 +65,17 @@ const COLUMNS: &[Column] = &[
     wide("ISOLATED", |row| if row["isolated"] == true { "yes" } else { "no" }.to_owned()),
 ];
 
+const FIGURES: [Column; 8] = [
+    figure("ALLOCATED VMS", |row| number(row, "usage.vms")),
+    figure("QUOTA VMS", |row| at(row, "quota.vms")),
+    figure("ALLOCATED VCPUS", |row| number(row, "usage.vcpus")),
+    figure("QUOTA VCPUS", |row| at(row, "quota.vcpus")),
+    figure("ALLOCATED MEMORY MIB", |row| number(row, "usage.memoryMib")),
+    figure("QUOTA MEMORY MIB", |row| at(row, "quota.memoryMib")),
+    figure("ALLOCATED DISK MIB", |row| number(row, "usage.diskMib")),
+    figure("QUOTA DISK MIB", |row| at(row, "quota.diskMib")),
+];
+
 /// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
 pub(super) fn columns(show_budget: bool) -> Vec<Column> {
     let label = wide("COST LABEL", |row| at(row, "costLabel"));
@@ -72,5 +83,11 @@ pub(super) fn columns(show_budget: bool) -> Vec<Column> {
     let budget =
         budget::COLUMNS.iter().chain([&label]).map(|it| Column { wide: !show_budget, ..*it });
     let limits = wide("DISK LIMITS", |row| disk_limits::format(&row["diskLimits"]));
-    COLUMNS.iter().copied().chain(budget).chain([nat, policy::COLUMN, limits]).collect()
+    COLUMNS
+        .iter()
+        .copied()
+        .chain(budget)
+        .chain([nat, policy::COLUMN, limits])
+        .chain(FIGURES)
+        .collect()
 }

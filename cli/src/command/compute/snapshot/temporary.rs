@@ -31,7 +31,14 @@ impl Temporary {
             "snapshot {name} of VM {vm} may be left: `novacron snapshot delete {vm} {name} -p {project}` deletes it"
         );
         let mutation = session.client.new_mutation().await?;
-        let request = v1::CreateSnapshotRequest { mutation, project, vm, name, must_freeze: false };
+        let request = v1::CreateSnapshotRequest {
+            mutation,
+            project,
+            vm,
+            name,
+            must_freeze: false,
+            with_memory: false,
+        };
         let taken = call!(session, SnapshotsClient, create_snapshot, request).await?;
         session.pending.add(&self.name, leftover.clone());
         let done = match wait(session, &format!("snapshot of VM {} taken", self.vm), &taken).await {
@@ -49,7 +56,8 @@ impl Temporary {
     async fn delete(&self, session: &Session) -> Result<()> {
         let (Temporary { project, vm, name }, mutation) =
             (self.clone(), session.client.new_mutation().await?);
-        let request = v1::SnapshotRequest { mutation, project, vm, snapshot: name };
+        let request =
+            v1::SnapshotRequest { mutation, project, vm, snapshot: name, discard_memory: false };
         let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
         wait(session, &format!("snapshot {} deleted", self.name), &outcome).await
     }

@@ -6,7 +6,9 @@ use anyhow::{Result, bail};
 use client::v1::{self, vms_client::VmsClient};
 
 use super::{MigrateFlags, Project, Selection, filter::from_selector, list, read};
-use crate::{Session, call, confirm::Question, exit::Exit, progress::still_running_text, report};
+use crate::{
+    Session, call, change, confirm::Question, exit::Exit, progress::still_running_text, report,
+};
 
 /// The action to apply to each VM.
 #[derive(Clone, Copy)]
@@ -16,6 +18,7 @@ pub(super) enum Action<'a> {
     Stop { force: bool },
     Reboot { force: bool },
     Pause,
+    Suspend,
     Resume,
     Migrate(&'a MigrateFlags),
     Delete { now: bool },
@@ -32,6 +35,7 @@ impl Action<'_> {
             Action::Stop { .. } => "stopped",
             Action::Reboot { .. } => "rebooted",
             Action::Pause => "paused",
+            Action::Suspend => "suspended",
             Action::Resume => "resumed",
             Action::Migrate(flags) if flags.cloud.test => "tested",
             Action::Migrate(_) => "migrated",
@@ -131,6 +135,25 @@ fn print_error(session: &Session, error: &anyhow::Error) {
     } else {
         eprintln!("error: {error:#}{}", report::reason_in_brackets(error));
     }
+}
+
+/// Gives up the memory of the suspended VMs among the selected ones, if the user wants that.
+pub(super) async fn discard_memory(
+    session: &Session,
+    selection: &Selection,
+    is_wanted: bool,
+) -> Result<()> {
+    if !is_wanted {
+        return Ok(());
+    }
+
+    for vm in selected_vms(session, selection, true).await?.into_iter().filter(|vm| vm.suspended) {
+        let request = v1::VmActionRequest { mutation: None, project: vm.project, vm: vm.id };
+        let outcome = change!(session, VmsClient, discard_vm_memory, request).await?;
+        session.client.record_revision(outcome.revision);
+        session.hint(&format!("memory of VM {} discarded", vm.name));
+    }
+    Ok(())
 }
 
 /// Applies the action to the selected VMs. On a terminal it first asks about losses.
@@ -268,7 +291,12 @@ async fn send_action(
         Action::Start => call!(session, VmsClient, start_vm, request).await,
         Action::Rescue => call!(session, VmsClient, rescue_vm, request).await,
         Action::Pause => call!(session, VmsClient, pause_vm, request).await,
-        Action::Resume => call!(session, VmsClient, resume_vm, request).await,
+        Action::Suspend => call!(session, VmsClient, suspend_vm, request).await,
+        Action::Resume => match read(session, &project, &vm, true).await {
+            // People resume what they have suspended.
+            Ok(found) if found.suspended => call!(session, VmsClient, start_vm, request).await,
+            Ok(_) | Err(_) => call!(session, VmsClient, resume_vm, request).await,
+        },
         Action::Stop { force } => {
             let stop = v1::StopVmRequest { mutation, project, vm, force };
             call!(session, VmsClient, stop_vm, stop).await

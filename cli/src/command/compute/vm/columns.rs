@@ -6,7 +6,7 @@ use client::v1;
 
 use super::schedule;
 use crate::{
-    output::{self, Column, at, column, number, showing_used, wide},
+    output::{self, Column, amount, at, column, figure, number, showing_used, wide},
     price,
     spec::disk_limits,
 };
@@ -14,7 +14,10 @@ use crate::{
 pub(crate) const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     wide("PROJECT", |row| at(row, "project")),
-    column("PHASE", |row| at(row, "phase")),
+    column("PHASE", |row| match at(row, "phase").as_str() {
+        "stopped" if row["suspended"] == true => "suspended".to_owned(),
+        phase => phase.to_owned(),
+    }),
     column("HOST", |row| at(row, "host")),
     column("VCPUS", |row| number(row, "spec.vcpus")),
     column("MEMORY", |row| format!("{} MiB", number(row, "spec.memoryMib"))),
@@ -61,11 +64,17 @@ pub(crate) const COLUMNS: &[Column] = &[
         }
     }),
     wide("LABELS", |row| output::labels(&row["spec"])),
+    wide("STARTS AFTER", |row| match at(row, "spec.startDelaySeconds").as_str() {
+        "-" => "-".to_owned(),
+        seconds => format!("{} +{seconds}s", output::list(&row["spec"], "failoverAfter")),
+    }),
+    figure("MEMORY MIB", |row| number(row, "spec.memoryMib")),
+    figure("COST PER HOUR", |row| amount(row, "costMicrosPerHour")),
 ];
 
 pub(super) const DNS_HEADER: &str = "DNS NAME";
 /// The [`COLUMNS`] that `vm get` shows if they have a value.
-const OPTIONAL_HEADERS: [&str; 10] = [
+const OPTIONAL_HEADERS: [&str; 11] = [
     DNS_HEADER,
     "PUBLISHED",
     "GATE",
@@ -76,6 +85,7 @@ const OPTIONAL_HEADERS: [&str; 10] = [
     "DEVICES",
     "SCHEDULE",
     "DISK LIMITS",
+    "STARTS AFTER",
 ];
 
 /// The [`COLUMNS`] that matter only for a rented machine.

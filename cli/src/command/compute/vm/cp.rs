@@ -2,11 +2,11 @@
 //! temporary name, and renamed once it is complete.
 
 use std::{
-    fs::{File, Permissions},
+    fs::File,
     hash::{BuildHasher, RandomState},
     io::{Read, Seek, Write},
-    os::unix::fs::{MetadataExt, PermissionsExt},
-    path::{Path, PathBuf},
+    os::unix::fs::MetadataExt,
+    path::Path,
     process::Stdio,
     time::Duration,
 };
@@ -20,7 +20,7 @@ use super::{
     Project,
     guest::{Guest, Route, call_once, take_login},
 };
-use crate::{Session, exit::Exit};
+use crate::{Session, exit::Exit, partial_file::PartialFile};
 
 /// Timeout for removing the rest of a failed upload.
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ pub struct Cp {
 }
 
 /// Splits `VM:PATH`. A local path with a colon is written with a slash before it, such as `./a:b`.
-fn split_remote(text: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_remote(text: &str) -> Option<(&str, &str)> {
     text.split_once(':').filter(|(vm, _)| !vm.is_empty() && !vm.contains('/'))
 }
 
@@ -55,13 +55,7 @@ pub(crate) async fn run(session: &Session, mut cp: Cp) -> Result<()> {
             return usage("exactly one of source and target must be in a VM, as in web:/etc/hosts");
         }
     };
-    if !remote.starts_with('/') {
-        let example = match remote.strip_prefix('~') {
-            Some(rest) => format!("/home/USER/{}", rest.trim_start_matches('/')),
-            None => format!("/tmp/{remote}"),
-        };
-        return usage(&format!("the path in the VM must be absolute, as in {vm}:{example}"));
-    }
+    ensure_absolute(vm, remote)?;
     if cp.source == "-" || cp.target == "-" {
         return usage(
             "`-` is not a file; use `vm exec` for standard input and output, or write ./-",
@@ -78,8 +72,42 @@ pub(crate) async fn run(session: &Session, mut cp: Cp) -> Result<()> {
     }
 }
 
+pub(crate) fn ensure_absolute(vm: &str, path: &str) -> Result<(), Exit> {
+    let example = match path.strip_prefix('~') {
+        _ if path.starts_with('/') => return Ok(()),
+        Some(rest) => format!("/home/USER/{}", rest.trim_start_matches('/')),
+        None => format!("/tmp/{path}"),
+    };
+    Err(Exit::Usage(format!("the path in the VM must be absolute, as in {vm}:{example}")))
+}
+
+/// A path in a running guest, to which another command copies a file.
+pub(crate) struct GuestTarget<'a> {
+    guest: Guest<'a>,
+    is_ssh: bool,
+    path: &'a str,
+}
+
+impl<'a> GuestTarget<'a> {
+    pub(crate) async fn find(
+        session: &'a Session,
+        project: &Project,
+        (vm, path): (&str, &'a str),
+        mut route: Route,
+    ) -> Result<GuestTarget<'a>> {
+        ensure_absolute(vm, path)?;
+        let vm = take_login(vm, &mut route.login);
+        let guest = Guest::find(session, project, vm, &route).await?;
+        Ok(GuestTarget { guest, is_ssh: route.is_ssh(), path })
+    }
+
+    pub(crate) async fn upload(self, source: &Path) -> Result<()> {
+        upload(self.guest, self.is_ssh, source, self.path).await
+    }
+}
+
 /// Ends a copy at Ctrl-C, but not the process, which has a temporary file to remove.
-async fn until_interrupted(copy: impl Future<Output = Result<()>>) -> Result<()> {
+pub(crate) async fn until_interrupted<T>(copy: impl Future<Output = Result<T>>) -> Result<T> {
     tokio::select! {
         done = copy => done,
         Ok(()) = tokio::signal::ctrl_c() => Err(Exit::Interrupted(String::new()).into()),
@@ -164,15 +192,7 @@ async fn download(mut guest: Guest<'_>, is_ssh: bool, path: &str, target: &Path)
         Some(name) if target.is_dir() => target.join(name),
         Some(_) | None => target.to_owned(),
     };
-    let old = std::fs::symlink_metadata(&target).ok();
-    let is_replaceable = old.as_ref().is_none_or(std::fs::Metadata::is_file);
-    ensure!(is_replaceable, "{} is not a regular file; name another target", target.display());
-    let unwritable = || format!("cannot write {}", target.display());
-    let directory = target.parent().filter(|parent| !parent.as_os_str().is_empty());
-    let directory = directory.map_or_else(|| PathBuf::from("."), Path::to_owned);
-    // The guest's permissions are not trusted, and its file may be a secret, so a new file is private.
-    let partial = tempfile::Builder::new().prefix(".novacron-").tempfile_in(directory);
-    let partial = partial.with_context(unwritable)?;
+    let partial = PartialFile::create(target)?;
     let mut is_ssh = is_ssh;
     if !is_ssh && let Err(error) = download_chunks(&guest, path, partial.as_file()).await {
         guest.fall_back(error)?;
@@ -184,14 +204,7 @@ async fn download(mut guest: Guest<'_>, is_ssh: bool, path: &str, target: &Path)
         let mut ssh = guest.spawn_ssh(&command, Stdio::null(), output).await?;
         check_ssh(guest.exit_code(ssh.wait().await?).await?)?;
     }
-    if let Some(old) = old {
-        partial.as_file().set_permissions(Permissions::from_mode(old.mode() & 0o777))?;
-        // Only root may give a file away.
-        let _ = std::os::unix::fs::fchown(partial.as_file(), Some(old.uid()), Some(old.gid()));
-    }
-    partial.as_file().sync_all().with_context(unwritable)?;
-    partial.persist(&target).with_context(unwritable)?;
-    Ok(())
+    partial.commit()
 }
 
 async fn download_chunks(guest: &Guest<'_>, path: &str, mut file: &File) -> Result<()> {

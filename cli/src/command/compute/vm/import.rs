@@ -60,7 +60,7 @@ pub struct Import {
     /// names, its path alone will do.
     #[arg(long = "storage", value_name = "NAME=DIRECTORY", value_parser = files::parse_storage, help_heading = "The original's disks")]
     storages: Vec<(String, PathBuf)>,
-    /// Write the data into the VM's own disks, and make no image. If that is interrupted, the same command goes on with
+    /// Write the data into the VM's own disks, and make no image. If that is interrupted, the same command continues
     /// it. Default on a terminal, with --encrypt and for a folder.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", conflicts_with_all = ["in_pool", "image"])]
     direct: Option<bool>,

@@ -91,6 +91,19 @@ pub enum Verb {
         after_help = "Examples:\n  novacron vm import web.ova --dry-run\n  novacron vm import 100.conf vm-100-disk-*.qcow2 --keep-macs --keep-vlans"
     )]
     Import(Import),
+    /// Export a VM with its disks and volumes, even while its guest runs.
+    ///
+    /// It takes a snapshot, downloads that, and deletes the snapshot. It needs qemu-img on this machine. Snapshots, UEFI
+    /// variables and the TPM's keys are left out.
+    #[command(after_help = "Examples:
+  novacron vm export web web/                         # an OVF file, and a qcow2 file for each disk
+  novacron vm export web web.ova --snapshot friday    # for VMware and VirtualBox")]
+    Export(super::export::Export),
+    /// Move a stopped VM to another project, with its volumes and snapshots.
+    ///
+    /// Nothing is copied. Its backups stay in the old project. `vm migrate` moves a VM to another host.
+    #[command(after_help = "Example:\n  novacron vm move web -p test --to-project shop")]
+    Move(super::move_project::Move),
     /// Adopt a VM that is on a libvirt host already, or at a provider. It keeps running, and nothing is copied.
     ///
     /// If the VM would lose devices or settings, they are listed first, and --yes is required.
@@ -218,23 +231,27 @@ pub enum Verb {
     ///
     /// It is started when a period begins, and shut down when it ends. A manual start or stop holds until then.
     Schedule(super::schedule::Schedule),
-    /// Start VMs.
+    /// Start VMs. A suspended guest continues where it was.
     Start {
         #[command(flatten)]
         selection: Selection,
         /// Boot from the CD in the first drive, until the VM is stopped again.
         #[arg(long, value_name = "DEVICE", value_parser = ["cdrom"])]
         boot: Option<String>,
+        /// Boot a suspended guest instead, as after a power failure.
+        #[arg(long)]
+        discard_memory: bool,
     },
-    /// Shut VMs down.
-    ///
-    /// A guest that does not shut down within the grace period is powered off.
+    /// Shut VMs down. A guest that does not do so within the grace period is powered off.
     Stop {
         #[command(flatten)]
         selection: Selection,
         /// Power the VMs off at once.
         #[arg(long)]
         force: bool,
+        /// Delete the memory of a suspended guest. Its next start is a boot, as after a power failure.
+        #[arg(long)]
+        discard_memory: bool,
     },
     /// Reboot VMs, and apply their pending changes.
     ///
@@ -249,7 +266,12 @@ pub enum Verb {
     },
     /// Pause VMs. They stay in memory.
     Pause(Selection),
-    /// Resume paused VMs.
+    /// Save the memory of VMs to their storage, and end their guests. `vm start` continues them.
+    ///
+    /// A suspended VM uses no CPU and no memory, and survives a reboot of its host.
+    #[command(visible_alias = "hibernate")]
+    Suspend(Selection),
+    /// Resume paused or suspended VMs.
     Resume(Selection),
     /// Migrate VMs to other hosts: running ones live, stopped ones with their disks.
     ///
@@ -313,9 +335,16 @@ pub enum Verb {
     },
     /// Return all disks of a VM to a snapshot.
     ///
-    /// A running guest is powered off and started again. The disks' previous contents are kept as a snapshot for a day.
+    /// A running guest is powered off and started again. If the snapshot has memory, the guest continues from that. The
+    /// disks' previous contents are kept as a snapshot for a day.
     #[command(after_help = "Example:\n  novacron vm rollback web before-upgrade")]
-    Rollback(snapshot::SnapshotRef),
+    Rollback {
+        #[command(flatten)]
+        which: snapshot::SnapshotRef,
+        /// Boot the guest, even if the snapshot has memory. The snapshot keeps it.
+        #[arg(long)]
+        discard_memory: bool,
+    },
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
     /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted
@@ -344,6 +373,7 @@ impl Verb {
                     | Verb::Stop { .. }
                     | Verb::Reboot { .. }
                     | Verb::Pause(_)
+                    | Verb::Suspend(_)
                     | Verb::Resume(_)
                     | Verb::Migrate { .. }
                     | Verb::Delete(Delete { dry_run: false, .. })

@@ -4,6 +4,7 @@
 //! |---|---|---|---|
 //! | reconfigure | the VM's next disk change is applied | none: the guest may have written since | the instance's change count has caught up |
 //!
+//! A snapshot that suspends its guest is done when the guest has ended.
 //! A rollback or rebuild stops the guest first, and starts it again if it was running.
 //! Before that, a rebuild waits until the host has the image. Until then it can be cancelled, and a failure rolls it back.
 //! A volume that the guest does not release stays attached: the operation becomes stuck, and the detach completes when
@@ -11,7 +12,14 @@
 
 use super::{DEFAULTS, KindDefinition, StepName, matches_desired};
 
-pub(super) const SNAPSHOT: KindDefinition = KindDefinition { name: "snapshot", ..CHANGE };
+pub(super) const SNAPSHOT: KindDefinition = KindDefinition {
+    name: "snapshot",
+    is_goal_reached: |operation, vm, instance| {
+        let is_suspending = vm.wake.is_some() && instance.phase.is_in_memory();
+        instance.changes >= operation.changes && !is_suspending
+    },
+    ..CHANGE
+};
 pub(super) const ATTACH: KindDefinition = KindDefinition { name: "attach", ..CHANGE };
 pub(super) const DETACH: KindDefinition = KindDefinition { name: "detach", ..CHANGE };
 pub(super) const ROLLBACK: KindDefinition = KindDefinition {

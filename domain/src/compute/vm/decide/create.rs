@@ -196,6 +196,7 @@ impl NewVm<'_> {
             schedule: None,
             remote: None,
             tunnel_keys: None,
+            wake: None,
             placement_failure: None,
             created_wall_ms: draft.wall_ms(),
             revision: Revision::ZERO,

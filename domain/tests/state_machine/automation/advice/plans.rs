@@ -141,6 +141,7 @@ fn member_of_a_project_changes_only_its_advice() {
         secret_sha256: Digest::ZERO,
         expires_wall_ms: 0,
         only: None,
+        is_invitation: false,
     };
     let mut fleet = check([Do(Command::Credential(credential)), Run(1, vm(4), NORTH)]);
     fleet

@@ -32,6 +32,7 @@ fn credential(n: u128, project: Option<&str>, only: Option<&str>) -> Command {
         secret_sha256: Digest::ZERO,
         expires_wall_ms: 0,
         only: only.map(|text| text.parse().unwrap()),
+        is_invitation: false,
     })
 }
 

@@ -174,8 +174,7 @@ impl Hardware {
         let differing =
             target.fixed.iter().find(|(name, value)| self.fixed.get(*name) != Some(value));
         let what = differing.map_or("devices", |(name, _)| name);
-        let message =
-            format!("the guest and its machine at the target differ in their {what}; omit --live");
+        let message = format!("the guest and its new machine differ in their {what}");
         if (Hardware { cpu: None, ..self.clone() }) == *target {
             Ok(())
         } else {

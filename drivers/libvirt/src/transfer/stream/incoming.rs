@@ -7,15 +7,18 @@ use drivers::{
     DriverError, LaunchSpec,
     stream::{Frame, Message, broken},
 };
-use virt::sys;
+use virt::{domain::Domain, sys};
 
-use super::{Channels, Link, MEMORY, conflict, hardware::Hardware, saved_guest::SavedGuest};
+use super::{
+    Channels, Link, MEMORY, conflict, hardware::Hardware, saved_guest::SavedGuest, with_remedy,
+};
 use crate::{
     calls::CallKind,
-    guest::xml,
+    guest::xml::{self, InstanceFiles},
     host::{CallContext, LibvirtHost},
     libvirt::{error::io, live},
     network::nics,
+    record::Record,
     store::clients::Opened,
     transfer::{
         ensure_space_for,
@@ -109,30 +112,26 @@ async fn copy(
 }
 
 impl CallContext {
-    fn pipe_path(&self, vm: VmId) -> PathBuf {
+    pub(super) fn pipe_path(&self, vm: VmId) -> PathBuf {
         self.files().directory(vm).join("stream")
     }
 
-    fn prepare_for_stream(
+    /// Defines the machine that a guest's memory comes from. Returns the domain, and the definition for the restore.
+    pub(super) fn define_for_memory(
         &self,
         launch: &LaunchSpec,
+        instance_files: &InstanceFiles,
         hardware: &Hardware,
-    ) -> Result<Prepared, DriverError> {
+        record: &mut Record,
+    ) -> Result<(Domain, String), DriverError> {
         let (vm, failed) = (launch.vm, |error| self.libvirt().failed(&error));
-        if self.libvirt().require_domain(vm)?.is_active().map_err(failed)? {
-            return Err(conflict("the VM has a guest at the target already"));
-        }
-        let ids: Vec<_> = self.stores().disks_by_id(launch)?.into_keys().collect();
-        let files = self.writable_disks(launch, &ids)?;
-        let mut record = self.records.claim(vm, launch.fence)?;
-        self.nics().create_network(launch, &mut record)?;
         let at_start = hardware.plugged.spec_at_start(&launch.spec);
-        let at_start = at_start
-            .ok_or_else(|| conflict("the guest's size differs from the VM's; omit --live"))?;
+        let at_start =
+            at_start.ok_or_else(|| conflict("the guest's size differs from the VM's"))?;
         let at_start = LaunchSpec { spec: at_start.into(), ..launch.clone() };
         let own = xml::grown_domain(
             &at_start,
-            &self.instance_files(launch, true)?,
+            instance_files,
             &nics::desired(&at_start)?,
             &self.virt_type,
             &hardware.plugged,
@@ -148,9 +147,30 @@ impl CallContext {
             domain.create_with_flags(sys::VIR_DOMAIN_START_PAUSED).map_err(failed)?;
             let completed =
                 domain.xml_desc(sys::VIR_DOMAIN_XML_SECURE | sys::VIR_DOMAIN_XML_MIGRATABLE);
-            self.end_guest(vm, Some(&domain), &mut record)?;
+            self.end_guest(vm, Some(&domain), record)?;
             definition = completed.map_err(failed)?;
         }
+
+        Ok((domain, definition))
+    }
+
+    fn prepare_for_stream(
+        &self,
+        launch: &LaunchSpec,
+        hardware: &Hardware,
+    ) -> Result<Prepared, DriverError> {
+        let (vm, failed) = (launch.vm, |error| self.libvirt().failed(&error));
+        if self.libvirt().require_domain(vm)?.is_active().map_err(failed)? {
+            return Err(conflict("the VM has a guest at the target already"));
+        }
+        let ids: Vec<_> = self.stores().disks_by_id(launch)?.into_keys().collect();
+        let files = self.writable_disks(launch, &ids)?;
+        let mut record = self.records.claim(vm, launch.fence)?;
+        self.nics().create_network(launch, &mut record)?;
+        let instance_files = self.instance_files(launch, true)?;
+        let (_, definition) = self
+            .define_for_memory(launch, &instance_files, hardware, &mut record)
+            .map_err(|error| with_remedy(error, "omit --live"))?;
 
         let (mut exports, mut disks) = (Vec::new(), Vec::new());
         for source @ (file, kind) in files.values() {

@@ -22,13 +22,13 @@ use crate::{
 };
 
 /// The prefix of the names of sockets, block nodes and jobs.
-const PREFIX: &str = "novacron-stream";
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+pub(super) const PREFIX: &str = "novacron-stream";
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const REPORT_INTERVAL: Duration = Duration::from_secs(2);
 /// A copy fails if its remainder has not reached a new minimum for this long.
-const STALL_TIMEOUT: Duration = Duration::from_secs(300);
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 
-fn run(domain: &Domain, name: &str, arguments: Value) -> Result<Value, DriverError> {
+pub(super) fn run(domain: &Domain, name: &str, arguments: Value) -> Result<Value, DriverError> {
     qmp(domain, name, &arguments)
 }
 
@@ -39,7 +39,7 @@ fn own_entries(domain: &Domain, query: &str, key: &str) -> Result<Vec<Value>, Dr
     Ok(all)
 }
 
-fn set_capabilities(
+pub(super) fn set_capabilities(
     domain: &Domain,
     pause: bool,
     source: Option<Source>,
@@ -55,7 +55,7 @@ pub(super) fn is_sent_and_paused(domain: &Domain) -> Result<bool, DriverError> {
     Ok(run(domain, "query-status", json!({}))?["status"] == "postmigrate")
 }
 
-fn number(value: &Value) -> u64 {
+pub(super) fn number(value: &Value) -> u64 {
     value.as_u64().unwrap_or(0)
 }
 

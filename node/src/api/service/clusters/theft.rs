@@ -37,7 +37,9 @@ pub(super) fn exposed(state: &State) -> Vec<String> {
 
     // A thief who was quick has added one of these.
     let admins = state.credentials.values();
-    let admins = admins.filter(|row| row.is_cluster_admin() && row.is_valid(state.last_wall_ms));
+    let admins = admins.filter(|row| {
+        row.is_cluster_admin() && row.is_valid(state.last_wall_ms) && !row.is_invitation()
+    });
     let admins: Vec<&str> = admins.map(|row| row.name.as_str()).collect();
     let nodes: Vec<&str> = state.nodes.values().map(|node| node.name.as_str()).collect();
     instructions

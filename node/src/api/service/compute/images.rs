@@ -1,5 +1,6 @@
 //! Images.
 
+mod capture;
 mod uploads;
 
 pub(crate) use uploads::ChunkedUploads;
@@ -135,6 +136,13 @@ impl Images for Api {
             }))
         })
         .await
+    }
+
+    async fn capture_image(
+        &self,
+        request: Request<v1::CaptureImageRequest>,
+    ) -> Reply<capture::Responses> {
+        self.begin_capture(request).await
     }
 
     async fn upload_image_piece(

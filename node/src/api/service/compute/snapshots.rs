@@ -1,7 +1,6 @@
 //! Snapshots of VMs.
 
 use domain::{
-    disk::DiskId,
     envelope::Command,
     id::{OperationId, VmId},
     name::Name,
@@ -15,7 +14,9 @@ use proto::{
 use tonic::{Request, Response};
 
 use crate::api::{
-    Api, Reply, errors,
+    Api, Reply,
+    change::new_id,
+    errors,
     list::{LazyRow, page_after, remaining},
     relay::{HostLocation, call_driver, forward},
 };
@@ -42,7 +43,18 @@ impl Snapshots for Api {
         self.change(request, |message, view, operation| {
             let vm = view.vm(&message.project, &message.vm)?.id;
             let (name, must_freeze) = (name.clone(), message.must_freeze);
-            Ok(Command::Snapshot(SnapshotCommand::Create { vm, name, must_freeze, operation }))
+            Ok(Command::Snapshot(match (message.with_memory, must_freeze) {
+                (false, _) => SnapshotCommand::Create { vm, name, must_freeze, operation },
+                (true, false) => {
+                    SnapshotCommand::CreateWithMemory { vm, name, volume: new_id(), operation }
+                }
+                (true, true) => {
+                    return Err(convert::invalid(
+                        "must_freeze",
+                        "conflicts with with_memory, which needs no freeze",
+                    ));
+                }
+            }))
         })
         .await
     }
@@ -63,6 +75,7 @@ impl Snapshots for Api {
         let vm = view.vm(&message.project, &message.vm)?;
         let row = view.snapshot(vm, &message.snapshot)?;
         let (host, launch) = view.readable(row, &self.images)?;
+        let (disk, size_mib) = view.disk_of_snapshot(vm, row, &message.disk)?;
         self.record_access(Some(vm), &format!("disk of snapshot {}", row.name), request.metadata())
             .await?;
         let host = match self.locate_host(&view, host, request.metadata())? {
@@ -72,9 +85,9 @@ impl Snapshots for Api {
             }
         };
         // Equal layers stand for the whole content.
-        let (root, layers) = (Part::Disk(DiskId::Root), (row.layer, row.layer));
+        let (part, layers) = (Part::Disk(disk), (row.layer, row.layer));
         let read = async {
-            host.driver.transfers()?.read_blocks(&launch, root, layers, message.offset).await
+            host.driver.transfers()?.read_blocks(&launch, part, layers, message.offset).await
         };
         let Blocks { extents, data, next } = call_driver(read).await?;
         let extent =
@@ -83,7 +96,7 @@ impl Snapshots for Api {
             extents: extents.into_iter().map(extent).collect(),
             data,
             next_offset: next.unwrap_or(0),
-            size_mib: row.spec.root_disk_mib.max(vm.image_disk_mib),
+            size_mib,
         }))
     }
 
@@ -119,14 +132,20 @@ impl Snapshots for Api {
     }
 
     async fn delete_snapshot(&self, request: Request<v1::SnapshotRequest>) -> Reply {
+        if request.get_ref().discard_memory {
+            return Err(errors::rejected(convert::invalid(
+                "discard_memory",
+                "applies only to a rollback",
+            )));
+        }
         self.change_snapshot(request, |vm, name, _| SnapshotCommand::Delete { vm, name }).await
     }
 
     async fn roll_back_vm(&self, request: Request<v1::SnapshotRequest>) -> Reply {
-        self.change_snapshot(request, |vm, name, operation| SnapshotCommand::RollBack {
-            vm,
-            name,
-            operation,
+        let discards_memory = request.get_ref().discard_memory;
+        self.change_snapshot(request, |vm, name, operation| match discards_memory {
+            true => SnapshotCommand::RollBackDisks { vm, name, operation },
+            false => SnapshotCommand::RollBack { vm, name, operation },
         })
         .await
     }

@@ -20,6 +20,7 @@ use domain::{
     id::{OperationId, VmId},
     rejected::{Reason, Rejected},
     schedule::{Schedule, VmScheduleCommand},
+    snapshot::SnapshotCommand,
     vm::{Vm, VmCommand, ensure_migratable},
 };
 use proto::{
@@ -128,6 +129,35 @@ impl Vms for Api {
             let vm = view.vm(&message.project, &message.name)?.id;
             let name = convert::name("new_name", &message.new_name)?;
             Ok(Command::Vm(VmCommand::Rename { vm, name }))
+        })
+        .await
+    }
+
+    async fn move_vm(&self, request: Request<v1::MoveVmRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let network = Some(&message.network).filter(|name| !name.is_empty());
+            Ok(Command::Vm(VmCommand::Move {
+                vm: view.vm(&message.project, &message.vm)?.id,
+                project: convert::name("to_project", &message.to_project)?,
+                name: convert::optional_name("new_name", &message.new_name)?,
+                network: network
+                    .map(|name| convert::vm::read_network("network", name))
+                    .transpose()?,
+            }))
+        })
+        .await
+    }
+
+    async fn suspend_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        let suspend = |vm, operation| {
+            Command::Snapshot(SnapshotCommand::Suspend { vm, volume: new_id(), operation })
+        };
+        self.change_vm(request, "suspend", suspend).await
+    }
+
+    async fn discard_vm_memory(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.change_vm(request, "discard-memory", |vm, _| {
+            Command::Snapshot(SnapshotCommand::DiscardMemory { vm })
         })
         .await
     }
@@ -346,15 +376,22 @@ impl Api {
         verb: &str,
         command: impl Fn(VmId, OperationId) -> VmCommand + Send + Sync,
     ) -> Reply {
+        self.change_vm(request, verb, |vm, operation| Command::Vm(command(vm, operation))).await
+    }
+
+    async fn change_vm(
+        &self,
+        request: Request<v1::VmActionRequest>,
+        verb: &str,
+        command: impl Fn(VmId, OperationId) -> Command + Send + Sync,
+    ) -> Reply {
         let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
         let verb = Verb { name: verb.to_owned(), project, vm };
         self.change_with_digest(
             "novacron::api::vms::Verb",
             mutation,
             &verb,
-            |verb, view, operation| {
-                Ok(Command::Vm(command(view.vm(&verb.project, &verb.vm)?.id, operation)))
-            },
+            |verb, view, operation| Ok(command(view.vm(&verb.project, &verb.vm)?.id, operation)),
         )
         .await
     }

@@ -17,7 +17,7 @@ use crate::{
         change::new_id,
         errors,
         list::{LazyRow, page},
-        secret::{format_bearer, random_secret},
+        secret::{format_bearer, format_invitation, random_secret},
     },
     clock::wall_ms,
     emergency,
@@ -47,8 +47,10 @@ impl Credentials for Api {
             && only.is_none()
             && message.project.is_empty()
             && message.ttl_seconds == 0
+            && !message.invite
             && self.store.identity()?.0.is_initial();
 
+        let is_invitation = message.invite;
         let created = self.change(request, |message, view, _| {
             if may_replace {
                 view.full_state()?.ensure_protocol(Feature::Thefts.protocol())?;
@@ -65,13 +67,24 @@ impl Credentials for Api {
                 scope: view.scope(&message.project)?,
                 secret_sha256: Digest::sha256(secret.as_bytes()),
                 expires_wall_ms,
+                is_invitation: message.invite,
             }))
         });
         let outcome = created.await?.into_inner();
         // A retry returns the first request's credential, whose secret is no longer known.
         let is_new = outcome.object == id.to_string();
-        let bearer = if is_new { format_bearer(id, &secret) } else { String::new() };
-        Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))
+        let mut response =
+            v1::CreateCredentialResponse { outcome: Some(outcome), ..Default::default() };
+
+        if is_new && is_invitation {
+            let view = self.store.latest()?;
+            let address = view.node(self.store.node()).map_or("", |node| &node.api_address);
+            response.link =
+                format!("https://{address}/#invitation={}", format_invitation(id, &secret));
+        } else if is_new {
+            response.bearer = format_bearer(id, &secret);
+        }
+        Ok(Response::new(response))
     }
 
     async fn create_emergency_credential(
@@ -88,7 +101,7 @@ impl Credentials for Api {
         let outcome =
             self.store.propose_as_node(CredentialCommand::Emergency(Box::new(emergency))).await?;
         let (outcome, bearer) = (Some(outcome.into()), format_bearer(credential, &secret));
-        Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
+        Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer, link: String::new() }))
     }
 
     async fn check_credential(

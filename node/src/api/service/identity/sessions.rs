@@ -34,6 +34,31 @@ impl Sessions for Api {
         with_cookie(session, auth::session_cookie(Some(&secret)))
     }
 
+    async fn accept_invitation(
+        &self,
+        request: Request<v1::AcceptInvitationRequest>,
+    ) -> Reply<v1::AcceptInvitationResponse> {
+        let bearer = self.store.accept_invitation(request.get_ref().invitation.trim()).await?;
+        let ((credential, session), secret) = self.store.sign_in(&bearer).await?;
+
+        let access = cli::Access {
+            endpoints: self.store.endpoints(),
+            fixed_endpoints: false,
+            authority: self.files.authority.client_pem(),
+            server_name: raft_store::identity::cluster_name(self.files.node.cluster),
+            bearer: bearer.clone(),
+            project: credential.scope.project().map(ToString::to_string),
+        };
+        let access_file = serde_json::to_string_pretty(&access)
+            .map_err(|error| Status::internal(error.to_string()))?;
+
+        let session = Some(convert::session::session(&credential, session.as_deref()));
+        with_cookie(
+            v1::AcceptInvitationResponse { bearer, access_file, session },
+            auth::session_cookie(Some(&secret)),
+        )
+    }
+
     async fn get_session(&self, _: Request<v1::GetSessionRequest>) -> Reply<v1::Session> {
         let (credential, session) = self.store.identity()?;
         Ok(Response::new(convert::session::session(&credential, session.as_deref())))

@@ -1,5 +1,6 @@
 //! Backups of VMs, and their restores.
 
+mod files;
 mod statuses;
 
 use domain::{
@@ -85,6 +86,20 @@ impl VmBackups for Api {
             begin_restore(row, &message.store, read_target(&newest, &row.manifest, message)?)
         });
         restored.await.map_err(redact_refusal)
+    }
+
+    async fn browse_backup(
+        &self,
+        request: Request<v1::BackupFilesRequest>,
+    ) -> Reply<files::Responses> {
+        self.backup_files(request, false).await
+    }
+
+    async fn read_backup_file(
+        &self,
+        request: Request<v1::BackupFilesRequest>,
+    ) -> Reply<files::Responses> {
+        self.backup_files(request, true).await
     }
 
     async fn test_backup(&self, request: Request<v1::TestBackupRequest>) -> Reply {

@@ -20,7 +20,7 @@ const PLAIN_TEXTS: &str = "\
     description group_by method order_by parts receiver request \
     first from_prefixes ip ipv6 last port ports prefix publish routed \
     failure_domain health_check import_disks machine_type only os unattend schedule target when \
-    bearer_token ca_pem min_severity only_hosts password";
+    bearer_token ca_pem min_severity only_hosts password disk filesystem invitation";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]

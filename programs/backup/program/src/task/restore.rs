@@ -26,7 +26,7 @@ use crate::{
 /// The unit in which a disk is compared and written. It is qcow2's default cluster size.
 const CLUSTER: usize = 64 << 10;
 
-static ZERO_SEGMENT: LazyLock<Id> = LazyLock::new(|| hash(zeros(SEGMENT)));
+pub static ZERO_SEGMENT: LazyLock<Id> = LazyLock::new(|| hash(zeros(SEGMENT)));
 
 /// A segment to compare with the backup, and its blobs. The restore zeroes the rest of the segment.
 type Work = (Segment, Vec<Id>);
@@ -53,10 +53,9 @@ pub fn run(
     let files = restore_file::plan(&index, root, files)?;
     let mut plans = Vec::new();
     for (name, file) in disks {
-        let stored = tree::list(&index, root, &format!("{DISKS}/{name}"))?
-            .ok_or_else(|| permanent(format!("backup {backup} has no disk {name}")))?;
+        let stored = stored_disk(&index, (backup, root), name)?;
         let disk = Disk::open(file, keys, Access::Write, work_directory)?;
-        plans.push((plan(&index, &disk, name, &stored)?, disk));
+        plans.push((plan(&disk, &stored)?, disk));
     }
     restore_file::write_all(&index, &files)?;
     for (plan, disk) in plans {
@@ -66,7 +65,11 @@ pub fn run(
     Ok(Output::Done)
 }
 
-fn plan(index: &Index, disk: &Disk, name: &str, stored: &[Node]) -> Result<Vec<Work>> {
+/// Returns the segments of a disk in a backup, after a check that the store has all their blobs.
+pub fn stored_disk(index: &Index, (backup, root): (&str, Id), name: &str) -> Result<Vec<Node>> {
+    let stored = tree::list(index, root, &format!("{DISKS}/{name}"))?
+        .ok_or_else(|| permanent(format!("backup {backup} has no disk {name}")))?;
+
     for (number, file) in stored.iter().enumerate() {
         let is_short_last = number + 1 == stored.len() && file.size < SEGMENT as u64;
         if file.name != segment_name(number) || !(file.size == SEGMENT as u64 || is_short_last) {
@@ -74,6 +77,10 @@ fn plan(index: &Index, disk: &Disk, name: &str, stored: &[Node]) -> Result<Vec<W
         }
         restore_file::require_complete(index, file)?;
     }
+    Ok(stored)
+}
+
+fn plan(disk: &Disk, stored: &[Node]) -> Result<Vec<Work>> {
     let size: u64 = stored.iter().map(|file| file.size).sum();
     if disk.size < size {
         return Err(permanent(format!(

@@ -25,7 +25,7 @@ use crate::{
 const WRITES_MAX: usize = 4;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const UNFINISHED: &str =
-    "The same command goes on with the import, and `novacron vm delete` gives it up";
+    "The same command continues the import, and `novacron vm delete` gives it up";
 
 /// The VM that an import writes.
 struct Target<'a> {

@@ -15,6 +15,9 @@ use super::{Import, configuration::Configuration};
 use crate::source::foreign::{DiskFile, Folder};
 
 const PVESM_TIMEOUT: Duration = Duration::from_secs(60);
+/// The protocols of libvirt's network disks, except for Ceph's.
+const NETWORK_PROTOCOLS: [&str; 11] =
+    ["nbd", "iscsi", "sheepdog", "gluster", "vxhs", "nfs", "http", "https", "ftp", "ftps", "ssh"];
 
 /// The file of a disk, or why it has none.
 pub(super) type Found = Result<DiskFile, String>;
@@ -44,7 +47,7 @@ pub(super) fn find(
 ) -> Result<Vec<Found>, String> {
     let given = assign(&import.files, disks, needed)?;
     let search = |disk: &Disk| {
-        search(import, configuration, disk).ok_or_else(|| not_found(configuration, disk))
+        search(import, configuration, disk).ok_or_else(|| not_found(import, configuration, disk))
     };
     let mut found: Vec<Found> = disks
         .iter()
@@ -158,17 +161,19 @@ fn search(import: &Import, configuration: &Configuration, disk: &Disk) -> Option
     let path = &disk.path;
     let name = disk.file_name();
 
-    // A directory of Proxmox VE has its disks below `images`.
+    // A directory of Proxmox VE has its disks below `images`. On Btrfs, each has a subvolume there.
     let inside = |folder: &Folder, prefix: &str| {
-        [format!("{prefix}{path}"), format!("{prefix}images/{path}"), format!("{prefix}{name}")]
-            .iter()
-            .find_map(|it| folder.find(it))
-    };
-    let mut storages = import
-        .storages
+        let subvolume = format!("{prefix}images/{}/disk.raw", path.trim_end_matches(".raw"));
+        [
+            format!("{prefix}{path}"),
+            format!("{prefix}images/{path}"),
+            format!("{prefix}{name}"),
+            subvolume,
+        ]
         .iter()
-        .filter_map(|(it, directory)| Some((Path::new(storage).strip_prefix(it).ok()?, directory)));
-    if let Some((rest, directory)) = storages.next_back() {
+        .find_map(|it| folder.find(it))
+    };
+    if let Some((rest, directory)) = given_storage(import, storage) {
         let is_inside = rest.components().all(|it| it != std::path::Component::ParentDir);
         return inside(&Folder::directory(&directory.join(rest)), "").filter(|_| is_inside);
     }
@@ -184,6 +189,14 @@ fn search(import: &Import, configuration: &Configuration, disk: &Disk) -> Option
             .or_else(|| inside(beside, ""))
             .or_else(|| beside.find(disk.backup_name.as_deref()?)),
     }
+}
+
+/// The directory of `--storage` that has a storage, and the storage's path in it.
+fn given_storage<'a>(import: &'a Import, storage: &'a str) -> Option<(&'a Path, &'a Path)> {
+    let mut storages = import.storages.iter().rev();
+    storages.find_map(|(name, directory)| {
+        Some((Path::new(storage).strip_prefix(name).ok()?, directory.as_path()))
+    })
 }
 
 fn is_below(configuration: &Configuration, directory: &str) -> bool {
@@ -203,18 +216,34 @@ fn volume_path(volume: &str) -> Option<DiskFile> {
     (path.is_absolute() && path.exists()).then(|| DiskFile::at(&path))
 }
 
-fn not_found(configuration: &Configuration, disk: &Disk) -> String {
+fn not_found(import: &Import, configuration: &Configuration, disk: &Disk) -> String {
     let Disk { key, location, storage, .. } = disk;
     let file = &configuration.file;
 
+    if let Some((_, directory)) = storage.as_ref().and_then(|it| given_storage(import, it)) {
+        let directory = directory.display();
+        return format!(
+            "the disk {key} ({location}) is not in {directory}; check --storage, or give it as '{key}=FILE'"
+        );
+    }
+
+    let is_libvirt = configuration.vm.system == System::Libvirt;
     let remedy = match storage {
+        Some(protocol) if is_libvirt && protocol == "rbd" => {
+            format!(
+                "it is in Ceph, so use --pool with --in-pool, or `rbd map` it and give the device as '{key}=FILE'"
+            )
+        }
+        Some(protocol) if is_libvirt && NETWORK_PROTOCOLS.contains(&protocol.as_str()) => {
+            format!("it is on a server, so attach or copy it, and give it as '{key}=FILE'")
+        }
         _ if location.contains("://") => format!("download it, and give it as '{key}=FILE'"),
         Some(storage) if storage.starts_with('/') => {
             format!("add --storage {storage}, or give it as '{key}=FILE'")
         }
         Some(storage) if configuration.vm.system == System::Proxmox => format!(
             "add --storage {storage}=DIRECTORY, or give it as {key}=FILE. On the machine with Proxmox VE, `pvesm path {location}` \
-             shows where it is; a volume on LVM needs `lvchange -ay` first"
+             shows where it is; a volume on LVM needs `lvchange -ay` first, and one in Ceph `rbd map` or --in-pool"
         ),
         Some(storage) => format!("add --storage '{storage}=DIRECTORY', or give it as '{key}=FILE'"),
         None if file.folder.is_archive() => "export the VM again".to_owned(),

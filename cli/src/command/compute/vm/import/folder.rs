@@ -151,10 +151,14 @@ async fn survey(
         return Err(Exit::Usage(text).into());
     }
 
-    refuse_twins(&mut entries);
-    if let Some(session) = session {
-        ask_cluster(session, context, &mut entries).await?;
-    }
+    let Some(session) = session else {
+        refuse_twins(&mut entries, &[]);
+        return Ok(entries);
+    };
+
+    let existing = vm::list(session, &context.project, v1::Page::default(), true).await?;
+    refuse_twins(&mut entries, &existing);
+    ask_cluster(session, context, &mut entries, &existing).await?;
     Ok(entries)
 }
 
@@ -257,7 +261,7 @@ fn list(folder: &Path, depth: usize, paths: &mut Vec<PathBuf>) -> Result<()> {
 }
 
 /// Refuses the VMs that share a name, an origin or a disk's file. Nothing says which of them is meant.
-fn refuse_twins(entries: &mut [Entry]) {
+fn refuse_twins(entries: &mut [Entry], existing: &[v1::Vm]) {
     let mut claims: BTreeMap<(String, String), Vec<usize>> = BTreeMap::new();
     for (position, plan) in
         entries.iter().enumerate().filter_map(|(position, it)| Some((position, it.plan.as_ref()?)))
@@ -265,7 +269,10 @@ fn refuse_twins(entries: &mut [Entry]) {
         let files = plan.files.iter().filter_map(|file| {
             Some(("a disk's file".to_owned(), format!("{:?}", file.identity()?)))
         });
-        for claim in files.chain([(format!("the name {}", plan.name), String::new())]) {
+        // A VM that is imported has its name, which may be another by now.
+        let is_new = !existing.iter().any(|vm| plan.is_origin_of(vm));
+        let name = is_new.then(|| (format!("the name {}", plan.name), String::new()));
+        for claim in files.chain(name) {
             claims.entry(claim).or_default().push(position);
         }
     }
@@ -283,8 +290,12 @@ fn refuse_twins(entries: &mut [Entry]) {
     }
 }
 
-async fn ask_cluster(session: &Session, context: &Context, entries: &mut [Entry]) -> Result<()> {
-    let vms = vm::list(session, &context.project, v1::Page::default(), true).await?;
+async fn ask_cluster(
+    session: &Session,
+    context: &Context,
+    entries: &mut [Entry],
+    vms: &[v1::Vm],
+) -> Result<()> {
     let mut new = Vec::new();
 
     for (position, entry) in entries.iter_mut().enumerate() {
@@ -299,7 +310,7 @@ async fn ask_cluster(session: &Session, context: &Context, entries: &mut [Entry]
             Some(_) if copy::unfinished(session, &context.project, plan).await?.is_some() => {
                 match admission::refusal_of_restart(session, context, plan).await? {
                     Some(reason) => entry.refuse(reason),
-                    None => entry.reasons.push("an interrupted import goes on".to_owned()),
+                    None => entry.reasons.push("an interrupted import continues".to_owned()),
                 }
             }
             Some(vm) if vm.phase == "passive" => entry.refuse(format!("it is VM {}: {}", vm.name, vm.message)),

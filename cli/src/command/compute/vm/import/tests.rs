@@ -137,12 +137,20 @@ fn each_file_fills_one_disk() {
     folder.write("102.conf", "scsi0: /etc/passwd");
     folder.write("103.conf", "scsi0: local:../../../../etc/passwd");
     folder.write("104.conf", "cores: 2");
+    folder.write(
+        "ceph.xml",
+        "<domain><name>a</name><memory>65536</memory><os><type>hvm</type></os><devices><disk type='network'>\
+         <source protocol='rbd' name='vms/a'/><target dev='vda'/></disk></devices></domain>",
+    );
+    folder.write("no-memory.ovf", ovf("d").replace("<ResourceType>4<", "<ResourceType>1<"));
+    folder.write("four.raw", content(4, 3));
     for name in [
         "twins/ssd/vm-100-disk-0",
         "alone/vm-100-disk-0",
         "a/vm-100-disk-0",
         "boot.raw",
         "vz/images/101/vm-101-disk-0.raw",
+        "btrfs/images/101/vm-101-disk-0/disk.raw",
     ] {
         folder.write(name, boot);
     }
@@ -160,6 +168,11 @@ fn each_file_fills_one_disk() {
         ("@twins/100.conf --boot-disk-only", Ok(&[boot])),
         ("@twins/100.conf --boot-disk=scsi1", Ok(&[data, boot])),
         ("@101.conf --storage=local=@vz", Ok(&[boot])),
+        ("@101.conf --storage=local=@btrfs", Ok(&[boot])),
+        ("@101.conf --storage=local=@a", Err("/a; check --storage")),
+        ("@ceph.xml", Err("it is in Ceph")),
+        ("@no-memory.ovf @four.raw", Err("choose a size with --memory")),
+        ("@no-memory.ovf @four.raw --memory 1G", Ok(&[&content(4, 3)])),
         (
             "@twins/100.conf @a/vm-100-disk-0 @b/vm-100-disk-0",
             Err("could be the disk scsi0 or scsi1"),
@@ -279,7 +292,7 @@ fn ordinary_exports_arrive_whole_and_damaged_ones_are_refused() {
             format!("{stream}; {sum}; sed -i 's/(d)/(%64)/' vm.mf"),
             Err("does not match its checksum"),
         ),
-        ("qemu-img create -f qcow2 -b raw -F raw d".to_owned(), Err("has a backing file")),
+        ("qemu-img create -f qcow2 -b raw -F raw d".to_owned(), Err("d.qcow2` in its directory, and give the result as")),
     ] {
         let folder = Folder::new();
         folder.write("raw", &disk);

@@ -10,7 +10,14 @@ pub(super) fn show_host_fit(state: &State, vm: &Vm, result: HostFit) -> Option<v
     let locations = vm.spec.placement.latency_ms.keys();
     let latency_ms =
         locations.filter_map(|name| Some((name.to_string(), state.round_trip_ms(name, host)?)));
+    let bookable = host.machine_allocatable().unwrap_or_default();
+    let free = bookable.minus(state.allocated_on(host.id));
+
     Some(v1::HostVerdict {
+        bookable_cpu_millicores: bookable.cpu_millicores,
+        free_cpu_millicores: free.cpu_millicores,
+        bookable_memory_mib: bookable.memory_mib,
+        free_memory_mib: free.memory_mib,
         host: host.name.to_string(),
         here: result.is_current,
         fits: result.refusals.is_empty(),

@@ -137,7 +137,7 @@ impl Plan {
 
         self.files.extend(file.clone());
         let opened = file.map_err(|reason| (Problem::MissingDisk, reason)).and_then(|file| {
-            let damaged = |error| (Problem::Damaged, format!("the disk {}: {error:#}", disk.key));
+            let damaged = |error| (Problem::Damaged, damage(disk, &error));
             let has_checksum = opener.verify(&file).map_err(damaged)?;
             Ok((opener.open(disk, &file, position == 0).map_err(damaged)?, file, has_checksum))
         });
@@ -328,4 +328,15 @@ fn has_name_of(file: &DiskFile, disk: &foreign::Disk) -> bool {
 /// A disk of unknown size counts as 1 MiB.
 fn to_mib(bytes: Option<u64>) -> u32 {
     u32::try_from(bytes.unwrap_or(1).div_ceil(1 << 20).max(1)).unwrap_or(u32::MAX)
+}
+
+/// Describes a file that cannot be taken. The configuration does not name the file that a conversion makes.
+fn damage(disk: &foreign::Disk, error: &anyhow::Error) -> String {
+    let key = &disk.key;
+    let text = format!("the disk {key}: {error:#}");
+    if text.contains("`qemu-img convert") {
+        format!("{text} in its directory, and give the result as '{key}=FILE'")
+    } else {
+        text
+    }
 }

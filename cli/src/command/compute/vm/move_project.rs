@@ -1,0 +1,49 @@
+//! `vm move`.
+
+use anyhow::Result;
+use clap::Args;
+use client::v1::{self, vms_client::VmsClient};
+use domain::Feature;
+
+use super::Project;
+use crate::{Session, change};
+
+/// The options of `vm move`.
+#[derive(Clone, Debug, Args)]
+pub struct Move {
+    /// The name or id of the VM.
+    vm: String,
+    #[command(flatten)]
+    project: Project,
+    /// Its new project.
+    #[arg(long, value_name = "NAME")]
+    to_project: String,
+    /// Its name there. Default: its present one.
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// `nat` or a network of the new project, for all its NICs that are not on a bridge. Default: the networks that have
+    /// the same names there.
+    #[arg(long, value_name = "NAME")]
+    network: Option<String>,
+}
+
+pub(super) async fn run(session: &Session, options: Move) -> Result<()> {
+    let Move { vm, project, to_project, name, network } = options;
+    session.ensure_protocol("vm move", Feature::ProjectMoves.protocol()).await?;
+
+    let done = format!("VM {vm} moved to project {to_project}");
+    let start = format!("novacron vm start {} -p {to_project}", name.as_ref().unwrap_or(&vm));
+    let request = v1::MoveVmRequest {
+        mutation: None,
+        project: project.resolve(session),
+        vm,
+        to_project,
+        new_name: name.unwrap_or_default(),
+        network: network.unwrap_or_default(),
+    };
+
+    let outcome = change!(session, VmsClient, move_vm, request).await?;
+    session.finish(&done, Some(outcome)).await?;
+    session.hint(&format!("`{start}` starts it"));
+    Ok(())
+}
