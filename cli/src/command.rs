@@ -324,4 +324,50 @@ mod tests {
         let program = crate::GlobalOptions::augment_args(clap::Command::new("novacron"));
         Command::augment_subcommands(program).debug_assert();
     }
+
+    /// Returns the conventions that a command, or one below it, breaks.
+    fn broken_conventions(command: &clap::Command, path: &str) -> Vec<String> {
+        const SHORT: [(char, &[&str]); 5] = [
+            ('p', &["project"]),
+            ('A', &["all-projects"]),
+            ('y', &["yes"]),
+            ('w', &["watch"]),
+            ('l', &["selector", "label", "login"]),
+        ];
+        let mut broken = Vec::new();
+
+        for option in command.get_arguments() {
+            let long = option.get_long().unwrap_or_default();
+            let meanings = SHORT.iter().find(|(short, _)| option.get_short() == Some(*short));
+            if meanings.is_some_and(|(_, longs)| !longs.contains(&long)) {
+                broken.push(format!("{path}: --{long} has the letter of another option"));
+            }
+            if ["project", "all-projects", "selector"].contains(&long)
+                && option.get_short().is_none()
+            {
+                broken.push(format!("{path}: --{long} lacks its letter"));
+            }
+            if option.get_help().is_none() && !option.is_hide_set() {
+                broken.push(format!("{path}: {} has no help", option.get_id()));
+            }
+        }
+
+        let has_alias = |alias: &str| command.get_visible_aliases().any(|it| it == alias);
+        for (verb, alias) in [("list", "ls"), ("get", "show"), ("delete", "rm")] {
+            if command.get_name() == verb && path.split(' ').count() > 2 && !has_alias(alias) {
+                broken.push(format!("{path} lacks the alias {alias}"));
+            }
+        }
+
+        let below = command
+            .get_subcommands()
+            .map(|it| broken_conventions(it, &format!("{path} {}", it.get_name())));
+        broken.into_iter().chain(below.flatten()).collect()
+    }
+
+    #[test]
+    fn all_commands_follow_one_grammar() {
+        let program = Command::augment_subcommands(clap::Command::new("novacron"));
+        assert_eq!(broken_conventions(&program, "novacron").join("\n"), "");
+    }
 }

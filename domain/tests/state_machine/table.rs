@@ -59,6 +59,7 @@ fn every_field_of_a_spec_is_in_the_table() {
     (whole.firmware, whole.tpm, whole.disk_bus) = (Firmware::Uefi, true, DiskBus::Sata);
     whole.encrypt = true;
     whole.disk_limits.iops = 1;
+    whole.start_delay_s = 1;
     (whole.hardware_version, whole.os) = (HardwareVersion::V2, Os::Windows);
     (whole.cdroms, whole.devices) = (vec![None], [(whole.image.clone(), 1)].into());
     for text in [&mut whole.machine_type, &mut whole.time_zone, &mut whole.unattend] {

@@ -32,6 +32,8 @@ pub(crate) struct CallProgress {
     is_queued: AtomicBool,
     /// In whole MiB, so that the heartbeats of a stalled Ceph client are no progress.
     done_mib: AtomicU64,
+    /// Whether it copies a guest's memory instead of disks.
+    copies_memory: AtomicBool,
 }
 
 impl CallProgress {
@@ -42,9 +44,10 @@ impl CallProgress {
     }
 }
 
-/// Sets the progress of this thread's call, for work that no program does.
-pub(crate) fn report(done_bytes: u64) {
+/// Sets the progress of this thread's call, which saves or loads a guest's memory.
+pub(crate) fn report_memory(done_bytes: u64) {
     if let Some(call) = CURRENT.with_borrow(Weak::upgrade) {
+        call.copies_memory.store(true, Relaxed);
         call.done_mib.fetch_max(done_bytes >> 20, Relaxed);
     }
 }
@@ -65,7 +68,13 @@ pub(crate) struct OpenCalls(Mutex<Vec<Weak<CallProgress>>>);
 
 impl OpenCalls {
     pub(crate) fn add(&self, vm: VmId, kind: CallKind) -> Arc<CallProgress> {
-        let call = Arc::new(CallProgress { vm, kind, is_queued: true.into(), done_mib: 0.into() });
+        let call = Arc::new(CallProgress {
+            vm,
+            kind,
+            is_queued: true.into(),
+            done_mib: 0.into(),
+            copies_memory: false.into(),
+        });
 
         let mut calls = self.0.lock();
         calls.retain(|call| call.strong_count() > 0);
@@ -80,8 +89,14 @@ impl OpenCalls {
         let queued = || own.iter().filter(|call| call.is_queued.load(Relaxed));
         others.retain(|other| queued().any(|call| call.kind == other.kind));
 
+        let copies_memory = own.iter().any(|call| call.copies_memory.load(Relaxed));
+        let own_work = if copies_memory {
+            "its memory is being copied"
+        } else {
+            "its disks are being written"
+        };
         total(&others, "other disks on its storage are being written")
-            .or_else(|| total(&own, "its disks are being written"))
+            .or_else(|| total(&own, own_work))
     }
 }
 

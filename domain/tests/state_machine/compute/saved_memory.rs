@@ -106,8 +106,10 @@ fn resize(world: &mut World) -> Result<OperationId, Rejected> {
     send(world, |_| Command::Vm(VmCommand::Update { vm: id(1), patch: patch.into(), etag: None }))
 }
 
+/// Whether a snapshot has memory, and is not about to be deleted.
 fn has_memory(world: &World) -> bool {
-    world.state.volumes.get(&id(9)).is_some_and(|volume| !volume.deleting)
+    let state = &world.state;
+    state.snapshots_of(id(1)).any(|row| row.until_ms == 0 && state.memory_of(row).is_some())
 }
 
 #[test]
@@ -197,5 +199,5 @@ fn memory_is_attached_to_no_vm_and_goes_with_its_snapshot() {
         Command::Snapshot(SnapshotCommand::Delete { vm: id(1), name: name("live") })
     })
     .unwrap();
-    assert!(!has_memory(&world));
+    assert!(world.state.volumes.get(&id(9)).is_none_or(|volume| volume.deleting));
 }

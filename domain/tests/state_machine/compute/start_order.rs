@@ -12,11 +12,11 @@ use crate::{
     world::{World, id, name, spec},
 };
 
-/// Both VMs are prepared, and should run. `vm2` starts 30 s after `vm1`.
+/// Both VMs are prepared, and should run. `vm2` starts 3 s after `vm1`.
 fn prepared(first_starts_after: &[&str]) -> World {
     let after = |names: &[&str]| VmSpec {
         failover_after: names.iter().map(|it| name(it)).collect(),
-        start_delay_s: if names.is_empty() { 0 } else { 30 },
+        start_delay_s: if names.is_empty() { 0 } else { 3 },
         ..spec()
     };
 
@@ -40,7 +40,7 @@ fn guest_starts_once_the_other_has_run_for_its_delay() {
     assert_ne!(next_action(&world, 2), Action::Start);
 
     report(&mut world, id(1), ObservedState::Running, 0);
-    world.tick(29_000);
+    world.tick(2_000);
     assert_ne!(next_action(&world, 2), Action::Start);
     world.tick(1_000);
     assert_eq!(next_action(&world, 2), Action::Start);

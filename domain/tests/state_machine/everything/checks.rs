@@ -63,7 +63,7 @@ fn takeovers(term: Term) -> u64 {
 
 /// Whether a VM or volume of the other site's own has a name, port or address that the VM's copy needs.
 fn has_rival(state: &State, vm: &Vm, other: &State) -> bool {
-    let is_own = |it: &Vm| it.id != vm.id && it.incoming().is_none();
+    let is_own = |it: &Vm| it.id != vm.id && (it.incoming().is_none() || it.is_being_imported());
     let vms = other.vms.values().chain(other.deleted_vms.values().map(|it| &it.vm));
     let has_port_or_address = |it: &Vm| {
         let is_taken = |nic: &Nic| it.addresses.iter().any(|it| nic.address == Some(it.ipv4));

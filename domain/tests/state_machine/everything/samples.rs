@@ -85,6 +85,11 @@ impl Walk {
     /// Sends the kinds that need a row which few walks have at the right moment.
     pub(super) fn send_rare_samples(&mut self, at: usize) {
         let kinds = ["issuer.create", "member.set", "member.remove", "deleted-vm.purge"];
+        self.send_kinds(at, &kinds);
+        self.purge_a_volume(at);
+    }
+
+    pub(super) fn send_kinds(&mut self, at: usize, kinds: &[&str]) {
         let samples = kinds.iter().flat_map(|kind| SAMPLES.iter().filter(move |it| it.0 == *kind));
         self.send_each(at, samples.collect());
     }

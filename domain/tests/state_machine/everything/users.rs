@@ -12,7 +12,8 @@ use novacron_domain::{
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
     snapshot::SnapshotCommand,
     standby::{EXEMPT_LABEL, StandbyCommand},
-    vm::{EMPTY_IMAGE, Failover, Network, Nic, SpecPatch, Vm, VmCommand, VmSpec},
+    vm::{Desired, EMPTY_IMAGE, Failover, Network, Nic, SpecPatch, Vm, VmCommand, VmSpec},
+    vm_group::VmGroupCommand,
     volume::VolumeCommand,
 };
 
@@ -115,6 +116,30 @@ impl Walk {
             return Some(Command::Remote(RemoteCommand::FinishImport {
                 vm,
                 fence: state.write_fence(row)?,
+            }));
+        }
+
+        if state.has(novacron_domain::Feature::ProjectMoves)
+            && row.desired != Desired::Running
+            && self.rng.one_in(2)
+        {
+            let move_to = |project| {
+                Command::Vm(VmCommand::Move {
+                    vm,
+                    project,
+                    name: None,
+                    network: Some(Network::Nat),
+                })
+            };
+            self.send_kinds(at, &["project.create"]);
+            self.try_send(at, move_to(name("p")));
+            return Some(move_to(project()));
+        }
+
+        if row.group.is_some() && self.rng.one_in(4) {
+            return Some(Command::VmGroup(VmGroupCommand::Protect {
+                vm,
+                protected: self.rng.one_in(2),
             }));
         }
 
@@ -305,6 +330,18 @@ impl Walk {
             }
         };
         Some(Command::Snapshot(command))
+    }
+
+    pub(super) fn purge_a_volume(&mut self, at: usize) {
+        if !self.state(at).has(novacron_domain::Feature::VolumeUndelete) {
+            return;
+        }
+
+        let free =
+            self.state(at).volumes.values().find(|it| it.attached.is_none() && it.created).cloned();
+        let Some(volume) = free.map(|it| it.id) else { return };
+        self.try_send(at, Command::Volume(VolumeCommand::SoftDelete { volume, etag: None }));
+        self.try_send(at, Command::Volume(VolumeCommand::Purge { volume }));
     }
 
     fn use_standby(&mut self, at: usize) {

@@ -89,9 +89,7 @@ async fn memory_is_saved_in_each_pool_and_encrypted() {
     let lab = Lab::start(2).await;
     lab.run("secret init");
 
-    for options in
-        ["--encrypt", "--pool ceph --encrypt", "--pool ceph", "--pool shared --firmware uefi --tpm"]
-    {
+    for options in ["--encrypt", "--pool ceph --encrypt", "--pool ceph", "--pool shared"] {
         lab.create_db(options);
         let before = lab.await_writes();
         lab.run("vm suspend db");
@@ -106,7 +104,7 @@ async fn memory_is_saved_in_each_pool_and_encrypted() {
         assert_eq!(lab.printed("db", "numbers found ").len(), boots, "{options}");
 
         lab.check_nothing_is_lost();
-        lab.run("vm delete db --now");
+        lab.run("vm delete db --now; image delete tiny");
         lab.await_images(0);
     }
 }

@@ -9,17 +9,17 @@ use crate::{compute::guest_access::User, harness::cluster_of, ticking_guest::can
 
 /// NTFS, ext4, and XFS on LVM. The last files are only in the journals.
 const DISK: &str = r#"
-sparse disk 40G
+sparse disk 2G
 run
 part-init /dev/sda mbr
-part-add /dev/sda p 2048 2099199
-part-add /dev/sda p 2099200 23070719
-part-add /dev/sda p 23070720 -1
+part-add /dev/sda p 2048 206847
+part-add /dev/sda p 206848 2303999
+part-add /dev/sda p 2304000 -1
 mkfs ntfs /dev/sda1
 mkfs ext4 /dev/sda2
 pvcreate /dev/sda3
 vgcreate vg /dev/sda3
-lvcreate srv vg 20480
+lvcreate srv vg 512
 mkfs xfs /dev/vg/srv
 mount /dev/sda1 /
 write /Übersicht.txt windows
@@ -30,7 +30,7 @@ mkdir /bin
 mkdir /srv
 mount /dev/vg/srv /srv
 write /etc/fstab "/dev/vda2 / ext4 defaults 0 1\n/dev/mapper/vg-srv /srv xfs defaults 0 2\n"
-fill 120 200000000 /large
+upload large /large
 sync
 write /etc/synced "in ext4"
 write /srv/synced "in xfs"
@@ -42,8 +42,7 @@ sync
 kill-subprocess
 "#;
 
-const STORE: &str =
-    "echo secret >password; novacron store create nas $PWD/repository --password-file password";
+const STORE: &str = "novacron secret init; echo secret >password; novacron store create nas $PWD/repository --password-file password";
 
 fn guestfish_is_running() -> bool {
     Command::new("pgrep").args(["-f", "novacron-files-"]).output().unwrap().status.success()
@@ -60,7 +59,14 @@ async fn files_come_from_a_backup_without_a_restore() {
 
     let mut cluster = cluster_of(1, Hosts::Real).await;
     let user = User::new(&cluster);
-    user.check(&format!("{} guestfish <<'END'{DISK}END", settings.join(" ")), 0, &[]);
+    user.check(
+        &format!(
+            "head -c 200M /dev/urandom >large; {} guestfish <<'END'{DISK}END",
+            settings.join(" ")
+        ),
+        0,
+        &[],
+    );
     user.check("printf 'name: db\\nmemory: 128\\nscsi0: disk' >100.conf; novacron vm import 100.conf --direct --stopped", 0, &[]);
     user.check(&format!("{STORE}; novacron backup create db"), 0, &[]);
 
@@ -78,7 +84,7 @@ async fn files_come_from_a_backup_without_a_restore() {
         (r#"novacron backup cp "db:/srv/c\"'d" -"#, 0, &["odd"]),
         ("novacron backup cp db:/srv .; tar -xOf srv.tar ./synced", 0, &["in xfs"]),
         ("novacron backup cp db:/etc/none .", 4, &["/etc/none"]),
-        ("novacron backup ls db:/ --filesystem /dev/sdz", 4, &["/dev/sda2"]),
+        ("novacron backup ls db:/ --filesystem /dev/sdz", 1, &["/dev/sda2"]),
         ("novacron audit list -o wide", 0, &["read /etc/synced"]),
         (
             "novacron credential create eye --access-out eye.json; novacron backup ls db:/ --access eye.json",
@@ -89,6 +95,9 @@ async fn files_come_from_a_backup_without_a_restore() {
         user.check(script, code, words);
     }
     assert_eq!(mounts(), before);
+
+    let (_, read) = user.run("awk '/^rchar/ { print $2 }' /proc/$(pgrep -o -x novacron-backup)/io");
+    assert!(read.trim().parse::<u64>().unwrap() < 100 << 20, "{read}");
 
     // The node dies once the download has begun.
     std::thread::scope(|scope| {
@@ -103,7 +112,7 @@ async fn files_come_from_a_backup_without_a_restore() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn exported_vm_is_imported_with_equal_disks() {
+async fn exports_and_templates_have_equal_disks() {
     if !can_run("an export") {
         return;
     }
@@ -113,7 +122,7 @@ async fn exported_vm_is_imported_with_equal_disks() {
     // The volume gets its data from the backup of the second disk.
     let create = "for disk in a b; do head -c 3M /dev/urandom >$disk; truncate -s 8M $disk; done
         printf 'name: db\\nmemory: 128\\nscsi0: a\\nscsi1: b' >100.conf
-        novacron vm import 100.conf --direct --stopped --label tier=gold";
+        novacron vm import 100.conf --direct --stopped --ignore-sizes --label tier=gold";
     user.check(create, 0, &[]);
     user.check(&format!("{STORE}; novacron backup create db; novacron backup restore db --attach-to db --disk disk-0"), 0, &[]);
 
@@ -123,7 +132,7 @@ async fn exported_vm_is_imported_with_equal_disks() {
     user.check("novacron snapshot list db -o csv | grep -c export-", 1, &["0"]);
 
     for (name, file) in [("two", "one/db.ovf"), ("three", "db.ova")] {
-        user.check(&format!("novacron vm import {file} --name {name} --direct --stopped; novacron vm export {name} {name}"), 0, &[]);
+        user.check(&format!("novacron vm import {file} --name {name} --direct --stopped --ignore-sizes; novacron vm export {name} {name}"), 0, &[]);
         for (number, original) in [(1, "a"), (2, "b"), (3, "b")] {
             user.check(
                 &format!("qemu-img compare -F raw {name}/{name}-disk{number}.qcow2 {original}"),
@@ -133,5 +142,12 @@ async fn exported_vm_is_imported_with_equal_disks() {
         }
     }
     user.check("sed 's/^name: db/name: two/' one/db.yaml | novacron apply -f -; novacron vm list -l tier=gold", 0, &["two"]);
+
+    // The dashboard's way to a template.
+    let capture =
+        r#"novacron api /v1/projects/default/vms/db:captureImage --json '{"name": "golden"}'"#;
+    user.check(capture, 0, &["\"image\""]);
+    user.check("novacron vm create four --image golden --memory 128 --stopped; novacron vm export four four", 0, &[]);
+    user.check("qemu-img compare -F raw four/four-disk1.qcow2 a", 0, &["identical"]);
     user.check("ls -A . one | grep novacron-", 1, &[]);
 }

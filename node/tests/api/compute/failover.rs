@@ -123,6 +123,17 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let failover = failover_of(&client, "web").await.unwrap();
     assert_eq!(failover.status, "done");
     assert!(failover.message.contains("its disks are recreated"), "{}", failover.message);
+
+    // The lost host still has the old instance of `web`, which counts only once.
+    let cluster = client.call(v1::GetClusterRequest::default(), async |channel, request| {
+        ClustersClient::new(channel).get_cluster(request).await
+    });
+    let capacity = cluster.await.unwrap().capacity.unwrap();
+    assert_eq!(
+        (capacity.allocated.unwrap().memory_mib, capacity.closed_hosts),
+        (3 * u64::from(spec().memory_mib), 1)
+    );
+
     // Neither the VM that stays nor the stopped one fails over.
     for (name, phase) in [("db", "unknown"), ("off", "unknown")] {
         let vm = get_vm(&client, name).await.unwrap();

@@ -1,8 +1,10 @@
 //! An administrator's tasks on simulated hosts: suspends, start orders, moves between projects, and invitations.
 
+use eventually::blocking::eventually;
+use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::{harness::Lab, shell::Shell};
+use crate::{harness::Lab, shell::Shell, transports::rest};
 
 async fn start() -> (Lab, Shell) {
     let lab = Lab::start(1, 2, 0).await;
@@ -51,9 +53,12 @@ async fn guest_waits_for_the_vm_before_it() {
         ("vm start app --timeout 2s", 7, "is not started yet"),
         ("vm get app", 0, "it starts after VM web"),
         ("vm stop web", 0, ""),
-        ("vm start app", 0, "started"),
-        ("apply -f app.yaml", 0, ""),
     ]);
+
+    eventually(|| {
+        shell.ok("vm get app").out.contains("running").then_some(()).ok_or("it waits".to_owned())
+    });
+    shell.check(&[("apply -f app.yaml", 0, "")]);
     assert!(!shell.ok("vm get app -o json").out.contains("startDelay"));
     lab.cluster.stop().await;
 }
@@ -71,7 +76,7 @@ async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
         ("vm move web --to-project shop", 1, "is not stopped"),
         ("vm stop web", 0, ""),
         ("vm move web --to-project none", 4, "none"),
-        ("vm move web --to-project full", 2, "quota"),
+        ("vm move web --to-project full", 1, "quota"),
         ("vm move web --to-project shop --access ci.json", 6, ""),
         ("vm move web --to-project shop --name www", 0, "VM web moved to project shop"),
         ("vm get web", 4, ""),
@@ -98,14 +103,16 @@ async fn invitation_gives_its_credential_once() {
         shell.check(&[("vm list --access early.json", 6, "")]);
     }
 
-    shell.write("body.json", &json!({ "invitation": invitation }).to_string());
-    let accept = "api /v1/session:accept --json @body.json";
-    let accepted: Value = serde_json::from_str(&shell.ok(accept).out).unwrap();
+    let accept = || {
+        rest(&lab, Method::POST, "/v1/session:accept", Some(json!({ "invitation": invitation })))
+    };
+    let (_, accepted) = accept().await;
+    assert_eq!(accept().await.0, StatusCode::UNAUTHORIZED);
+
     shell.write("bob.json", accepted["accessFile"].as_str().unwrap());
     shell.check(&[
         ("vm stop web --access bob.json", 0, "stopped"),
         ("credential list --access bob.json", 6, ""),
-        (accept, 6, "used already"),
     ]);
     lab.cluster.stop().await;
 }

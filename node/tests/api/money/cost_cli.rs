@@ -76,6 +76,7 @@ async fn budget_refuses_a_vm_and_the_reason_is_shown() {
             ("vm get job", 0, "UNTIL"),
             ("vm list -o wide", 0, "10.95"),
             ("cost list --by vm -o csv", 0, "job,default,0.015,10.95,"),
+            ("provider list -o csv", 0, ",0.015/h,1,0.015000\n"),
             ("vm update job --until none", 1, "cannot run that long"),
             ("project update default --budget 0.01", 0, "warning: the budget of project default"),
             ("provider update cloud --budget 0.01", 0, "warning: the budget of provider cloud"),

@@ -181,7 +181,7 @@ fn await_status(
         }
 
         let written = written_bytes.load(Relaxed);
-        progress::report(written);
+        progress::report_memory(written);
         if written > advanced.0 {
             advanced = (written, Instant::now());
         } else if advanced.1.elapsed() > STALL_TIMEOUT {

@@ -121,7 +121,7 @@ impl CallContext {
                 let data = memory.volume.read_stream(offset, rest)?;
                 saved.write_memory(&data).await?;
                 offset += data.len() as u64;
-                progress::report(offset);
+                progress::report_memory(offset);
             }
             Ok(())
         };
@@ -153,10 +153,22 @@ fn set_clock(launch: &LaunchSpec, domain: &Domain) {
         thread::sleep(POLL_INTERVAL);
     }
 
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    let time_ns = u64::try_from(now.as_nanos()).unwrap_or_default();
-    let command = json!({ "execute": "guest-set-time", "arguments": { "time": time_ns } });
-    if let Err(error) = domain.qemu_agent_command(&command.to_string(), COMMAND_TIMEOUT_S, 0) {
+    let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    let execute = |command: &str, arguments| {
+        let command = json!({ "execute": command, "arguments": arguments });
+        domain.qemu_agent_command(&command.to_string(), COMMAND_TIMEOUT_S, 0)
+    };
+
+    // The agent refuses its own command without hwclock, which Debian's cloud images lack.
+    let set = execute(
+        "guest-set-time",
+        json!({ "time": u64::try_from(now().as_nanos()).unwrap_or_default() }),
+    );
+    let set = set.or_else(|_| {
+        let time = format!("@{}", (now() + Duration::from_millis(500)).as_secs());
+        execute("guest-exec", json!({ "path": "date", "arg": ["-u", "-s", time] }))
+    });
+    if let Err(error) = set {
         tracing::warn!(vm = %launch.vm, %error, "the guest's agent may not have set its clock");
     }
 }
