@@ -7,9 +7,12 @@ import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
+import type { Values } from "../ui/draft";
 import type { FieldSpec } from "../ui/field";
+import { formatMessage } from "../ui/message";
 import { mib } from "../ui/units";
 import { follow } from "./task";
+import { supports } from "./vm";
 
 const t = text.volumes;
 const s = text.snapshots;
@@ -136,19 +139,33 @@ export function purgeVolume(volume: DeletedVolume): void {
 /** The default snapshot name, which sorts by time. */
 const defaultName = () => new Date().toISOString().slice(0, 16).replace(/[T:]/g, "-");
 
-export const snapshotFields = (): FieldSpec[] => [
+const canSaveMemory = (vm: Vm) => vm.phase === "running" && supports(vm, "saved_memory");
+
+/** The fields for a snapshot of each of these VMs. A guest whose memory is saved is not frozen. */
+export const snapshotFields = (vms: Vm[]): FieldSpec[] => [
   { name: "name", label: text.columns.name, required: true, value: defaultName() },
-  { name: "mustFreeze", label: s.mustFreeze, hint: s.mustFreezeHint, kind: "check" },
+  { name: "withMemory", label: s.withMemory, hint: s.withMemoryHint, kind: "check", when: () => vms.every(canSaveMemory) },
+  { name: "mustFreeze", label: s.mustFreeze, hint: s.mustFreezeHint, kind: "check", when: ({ withMemory }) => !withMemory || !vms.every(canSaveMemory) },
 ];
+
+/** The body of the request for a snapshot. A hidden field keeps its value, which must not count. */
+export function snapshotBody(vms: Vm[], values: Values) {
+  const withMemory = values.withMemory === "true" && vms.every(canSaveMemory);
+  // During an upgrade, an older node refuses the field even if it is false.
+  return { name: values.name, withMemory: withMemory || undefined, mustFreeze: !withMemory && values.mustFreeze === "true" };
+}
+
+export const snapshotCommand = (vm: Vm, { name, withMemory, mustFreeze }: ReturnType<typeof snapshotBody>) =>
+  novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), memory: withMemory, "must-freeze": mustFreeze });
 
 export function takeSnapshot(vm: Vm): void {
   openDialog(
     <ActionDialog
       title={s.takeTitle(vm.name)}
       verb={s.take}
-      fields={snapshotFields()}
-      command={({ name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" })}
-      run={async ({ name, mustFreeze }) => follow(s.named(name, vm.name), await change<Outcome>("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" }))}
+      fields={snapshotFields([vm])}
+      command={(values) => snapshotCommand(vm, snapshotBody([vm], values))}
+      run={async (values) => follow(s.named(values.name, vm.name), await change<Outcome>("POST", snapshots(vm), snapshotBody([vm], values)))}
     >
       <p>{s.takeEffect}</p>
     </ActionDialog>,
@@ -157,17 +174,21 @@ export function takeSnapshot(vm: Vm): void {
 
 /** Opens the dialog to return a VM's disks to a snapshot. */
 export function rollBack(snapshot: Snapshot): void {
-  const { vm = "", name = "", project = "", skippedVolumes = [] } = snapshot;
+  const { vm = "", name = "", project = "", skippedVolumes = [], hasMemory, memoryProblem } = snapshot;
+  const discards = ({ discardMemory }: Values) => discardMemory === "true" || undefined;
   openDialog(
     <ActionDialog
       title={s.rollBackTitle(vm, name)}
       verb={s.rollBack}
       danger
       confirm={vm}
-      command={() => novacron("vm rollback", [vm, name], { project: inProject(project) })}
-      run={async () => follow(label("rollback", vm), await change<Outcome>("POST", `${await snapshotPath(snapshot)}:rollBack`))}
+      fields={hasMemory ? [{ name: "discardMemory", label: s.discardMemory, hint: s.discardMemoryHint, kind: "check", value: memoryProblem ? "true" : "" }] : []}
+      preview={(values) => <p role="status">{!hasMemory || discards(values) ? s.boots : memoryProblem ? s.cannotContinue : s.continues}</p>}
+      command={(values) => novacron("vm rollback", [vm, name], { project: inProject(project), "discard-memory": discards(values) })}
+      run={async (values) => follow(label("rollback", vm), await change<Outcome>("POST", `${await snapshotPath(snapshot)}:rollBack`, { discardMemory: discards(values) }))}
     >
       <p>{s.rollBackEffect}</p>
+      {memoryProblem && <p class="message">{s.memoryProblem(name, formatMessage(memoryProblem))}</p>}
       {skippedVolumes.map((volume) => (
         <p key={volume.name}>
           <strong>{s.rollBackSkips(volume.name ?? "", volume.message ?? "")}</strong>

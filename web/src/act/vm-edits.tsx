@@ -9,7 +9,7 @@ import { COMMANDS_MAX, inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
 import type { FieldSpec } from "../ui/field";
-import { snapshotFields } from "./disk";
+import { snapshotBody, snapshotCommand, snapshotFields } from "./disk";
 import { forEach, reviewAll } from "./each";
 import { Task, completion } from "./task";
 import { Names, confirmationFor, vmPath } from "./vm";
@@ -92,7 +92,7 @@ export const takeSnapshots = (vms: Vm[]) =>
   openEdit(vms, {
     title: t.snapshot(text.verbs.vms(vms)),
     verb: text.snapshots.take,
-    fields: snapshotFields(),
-    command: (vm, { name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-    request: (vm, { name, mustFreeze }) => ({ method: "POST", path: `${vmPath(vm)}/snapshots`, body: { name, mustFreeze: mustFreeze === "true" } }),
+    fields: snapshotFields(vms),
+    command: (vm, values) => snapshotCommand(vm, snapshotBody(vms, values)),
+    request: (vm, values) => ({ method: "POST", path: `${vmPath(vm)}/snapshots`, body: snapshotBody(vms, values) }),
   });

@@ -1,5 +1,5 @@
 // Actions on one VM or many.
-import { change } from "../api/call";
+import { change, dryRun } from "../api/call";
 import { hasGrant, hasRole, may } from "../api/session";
 import type { CloudOptions, Operation, Outcome, Vm } from "../api/schema";
 import { hostNamed, vms as cache } from "../live/cluster";
@@ -13,11 +13,12 @@ import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
 import { errorMessage } from "../ui/errors";
 import type { FieldSpec } from "../ui/field";
-import { forEach } from "./each";
+import { vmState } from "../ui/state";
+import { forEach, reviewAll } from "./each";
 import { migrate } from "./migrate";
 import { Task, completion, follow, followBatches, retried } from "./task";
 
-export const VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"] as const;
+export const VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "suspend", "migrate", "delete"] as const;
 export type VmAction = (typeof VM_ACTIONS)[number];
 
 const t = text.vmActions;
@@ -32,12 +33,13 @@ const ALLOWED_PHASES: Record<VmAction, Vm["phase"][]> = {
   stop: ["running", "paused", "starting", "restarting", "unknown"],
   reboot: ["running"],
   pause: ["running"],
+  suspend: ["running"],
   migrate: ["running", "paused", "stopped"],
   delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating", "passive"],
 };
 
 /** The capability that an action needs on the VM's host. */
-const REQUIRED_CAPABILITY: Partial<Record<VmAction, string>> = { migrate: "migrate", pause: "pause" };
+const REQUIRED_CAPABILITY: Partial<Record<VmAction, string>> = { migrate: "migrate", pause: "pause", suspend: "saved_memory" };
 
 /** Whether the VM's host has a capability. Project credentials cannot see hosts, so they assume it unless the VM is rented. */
 export function supports(vm: Vm, capability: string): boolean {
@@ -48,8 +50,8 @@ export function supports(vm: Vm, capability: string): boolean {
 /** Returns why the VM's phase or its host's capabilities do not allow the action. */
 export function obstacle(action: VmAction, vm: Vm): string | undefined {
   const needed = REQUIRED_CAPABILITY[action];
-  if (!ALLOWED_PHASES[action].includes(vm.phase)) return text.obstacles.state(vm.phase);
-  if (action === "pause" && vm.membership && !vm.membership.protected) return text.groups.inGroup;
+  if (!ALLOWED_PHASES[action].includes(vm.phase)) return text.obstacles.state(vmState(vm));
+  if ((action === "pause" || action === "suspend") && vm.membership && !vm.membership.protected) return text.groups.inGroup;
   // The guest of a rented VM sends its disk by itself.
   if (action === "migrate" && vm.rental && !vm.group) return undefined;
   return needed && !supports(vm, needed) ? text.obstacles.unsupported(Boolean(vm.rental)) : undefined;
@@ -137,6 +139,23 @@ export function actOn(action: VmAction, vm: Vm): void {
   );
 }
 
+/** Opens the dialog to give up a suspended VM's memory. */
+export function discardMemory(vm: Vm): void {
+  const words = text.suspension;
+  const run = async () => {
+    const path = `${vmPath(vm)}:discardMemory`;
+    // The dialog has given this warning already.
+    const { warnings = [] } = await dryRun({ method: "POST", path });
+    const accepted = new Set(warnings.filter(({ what }) => what === "reboot").map(({ message = "" }) => message));
+    follow(words.discarding(vm.name), await change<Outcome>("POST", path, {}, accepted));
+  };
+  openDialog(
+    <ActionDialog title={`${words.discarding(vm.name)}?`} verb={words.discard} danger command={() => novacron("vm stop", [vm.name], { project: inProject(vm.project), "discard-memory": true })} run={run}>
+      <p>{words.discardEffect}</p>
+    </ActionDialog>,
+  );
+}
+
 /** Opens the dialog in which an operator confirms that a passive copy may become the VM. */
 export function activate(vm: Vm): void {
   const words = text.activation;
@@ -190,6 +209,13 @@ async function sendBatches(action: VmAction, vms: Vm[], { force, now }: Values):
   followBatches(`${t.verbs[action]} ${text.verbs.vms(vms.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action, vms, options, parts, task));
 }
 
+/** The API has no batch for this action, so the browser sends a request for each VM. */
+async function suspendAll(vms: Vm[]): Promise<void> {
+  const path = (vm: Vm) => `${vmPath(vm)}:suspend`;
+  const accepted = await reviewAll(vms.map((vm) => ({ method: "POST", path: path(vm) })));
+  forEach(`${t.verbs.suspend} ${text.verbs.vms(vms)}`, vms, async (vm) => completion(await change<Outcome>("POST", path(vm), {}, accepted)));
+}
+
 /** Retries a batch's stuck parts, and requests the action again for the VMs whose parts were refused or undone. */
 function repeat(action: VmAction, vms: Vm[], options: Options, parts: Operation[], task: Task): void {
   const byName = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
@@ -216,7 +242,7 @@ export function actOnMany(action: VmAction, chosen: Vm[], selector?: string): vo
       confirm={action === "delete" ? t.many(vms.length) : confirmationFor(vms)}
       fields={FORCED[action] ? [force] : retained ? [now] : []}
       command={commands(action, vms, skipped ? undefined : selector)}
-      run={(values) => sendBatches(action, vms, values)}
+      run={(values) => (action === "suspend" ? suspendAll(vms) : sendBatches(action, vms, values))}
     >
       <p>{retained ? t.retained : t.effects[action]}</p>
       {retained > 0 && retained < vms.length && <p>{t.notRetained(vms.length - retained)}</p>}

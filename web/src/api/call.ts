@@ -79,7 +79,7 @@ const SLOW_TIMEOUT_MS = 6 * 3_600_000;
 /** How long a change waits for background work. Its request id must stay valid. */
 const BACKGROUND_TIMEOUT_MS = 300_000;
 const RETRY_DELAYS_MS = [200, 600, 1500, 3000];
-const UI_HEADER = { "x-novacron-ui": "1" };
+export const UI_HEADER = { "x-novacron-ui": "1" };
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
@@ -218,10 +218,11 @@ export async function post<T>(path: string, body: object, signal?: AbortSignal):
   return (await (await send("POST", path, body, signal)).json()) as T;
 }
 
-/** Like `post`, for a call that responds only when its work is done. It is not retried. */
-export async function postAndWait(path: string, body: object): Promise<void> {
+/** Like `post`, for a call that responds only when its work is done, or that works only once. It is not retried. */
+export async function postAndWait(path: string, body: object): Promise<Response> {
   const response = await fetchOnce("POST", path, body, undefined, SLOW_TIMEOUT_MS).catch(() => undefined);
   if (!response?.ok) throw response ? await toApiError(response) : new ApiError(0, "");
+  return response;
 }
 
 /** Opens an event stream. */
@@ -231,6 +232,20 @@ export const stream = (path: string, signal: AbortSignal) =>
     if (!response.ok || !response.body) throw await toApiError(response);
     return response.body;
   });
+
+/** The messages of an event stream: `data:` lines, each a whole JSON text. */
+export async function* messages<T>(body: ReadableStream<Uint8Array>): AsyncGenerator<T> {
+  const reader = body.getReader();
+  const decoder = new TextDecoder();
+  let rest = "";
+  for (;;) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5)) as T;
+  }
+}
 
 /** Sends a request. Retries transient failures, and waits for a new sign-in after a 401. Throws an `ApiError`. */
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
@@ -281,7 +296,7 @@ function anySignal(a: AbortSignal, b: AbortSignal): AbortSignal {
   return both.signal;
 }
 
-async function toApiError(response: Response): Promise<ApiError> {
+export async function toApiError(response: Response): Promise<ApiError> {
   const body = (await response.json().catch(() => ({}))) as { message?: string; details?: Detail[] };
   return new ApiError(response.status, body.message ?? `${response.status} ${response.statusText}`, body.details);
 }

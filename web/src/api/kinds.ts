@@ -390,6 +390,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"vm","type":"text","change":"NEVER","read":"vm","required":true,"refers":"vm"},
       {"path":"name","type":"text","change":"NEVER","read":"name","required":true},
       {"path":"mustFreeze","type":"bool","change":"NEVER","create":"mustFreeze"},
+      {"path":"withMemory","type":"bool","change":"NEVER","create":"withMemory"},
     ],
   },
   "standby": {
@@ -511,6 +512,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"devices","type":"number","label":"map","change":"LIVE","read":"spec.devices","create":"spec.devices","update":"spec.devices"},
       {"path":"diskLimits.iops","type":"number","change":"LIVE","read":"spec.diskLimits.iops","create":"spec.diskLimits.iops","update":"spec.diskLimits.iops"},
       {"path":"diskLimits.bandwidthMibPerSecond","type":"number","change":"LIVE","read":"spec.diskLimits.bandwidthMibPerSecond","create":"spec.diskLimits.bandwidthMibPerSecond","update":"spec.diskLimits.bandwidthMibPerSecond"},
+      {"path":"startDelaySeconds","type":"number","label":"optional","change":"LIVE","read":"spec.startDelaySeconds","create":"spec.startDelaySeconds","update":"spec.startDelaySeconds","default":0},
       {"path":"from.vm","type":"text","change":"NEVER","create":"from.vm","within":"from","required":true},
       {"path":"from.snapshot","type":"text","change":"NEVER","create":"from.snapshot","within":"from","required":true},
     ],
@@ -578,6 +580,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"template.devices","type":"number","label":"map","change":"LIVE","read":"spec.template.devices","create":"spec.template.devices","update":"spec.template.devices"},
       {"path":"template.diskLimits.iops","type":"number","change":"LIVE","read":"spec.template.diskLimits.iops","create":"spec.template.diskLimits.iops","update":"spec.template.diskLimits.iops"},
       {"path":"template.diskLimits.bandwidthMibPerSecond","type":"number","change":"LIVE","read":"spec.template.diskLimits.bandwidthMibPerSecond","create":"spec.template.diskLimits.bandwidthMibPerSecond","update":"spec.template.diskLimits.bandwidthMibPerSecond"},
+      {"path":"template.startDelaySeconds","type":"number","label":"optional","change":"LIVE","read":"spec.template.startDelaySeconds","create":"spec.template.startDelaySeconds","update":"spec.template.startDelaySeconds","default":0},
       {"path":"min","type":"number","change":"LIVE","read":"spec.min","create":"spec.min","update":"spec.min"},
       {"path":"max","type":"number","change":"LIVE","read":"spec.max","create":"spec.max","update":"spec.max","required":true},
       {"path":"target","type":"text","change":"LIVE","read":"spec.target","create":"spec.target","update":"spec.target"},
@@ -610,7 +613,7 @@ export const KINDS: Record<KindName, Kind> = {
 
 export const SIGNALS: Record<string, { of: string; value: string }> = {
   "advice-undone": {"of":"project","value":"number of changes that were undone since the project's policy was set; only for projects that apply advice"},
-  "budget-used-percent": {"of":"project or provider","value":"how much of the monthly budget is taken, in percent, in this month or the next, whichever is higher; only with a budget"},
+  "budget-used-percent": {"of":"project or provider","value":"how much of the monthly budget is committed, in percent, in this month or the next, whichever is higher; only with a budget"},
   "canary-failures": {"of":"host","value":"number of consecutive canaries that have failed on the host"},
   "certificate-days": {"of":"node","value":"days until the node's certificate, one in its cluster.toml or the CA expires, whichever is first"},
   "clock-skew-ms": {"of":"node","value":"how far the node's clock differs from the leader's, in milliseconds"},

@@ -49,7 +49,7 @@ const duration = (unitMs: number, format: [RegExp, string]): Codec<Numeric> => (
   show: (value) => (Number(value) ? durationInput(Number(value) * unitMs) : "0s"),
   parse: (typed) => toMs(typed) / unitMs,
 });
-const SECONDS = duration(1000, [/^(0|\d{1,9}[smhd])$/, text.backupPolicies.noInterval]);
+export const SECONDS = duration(1000, [/^(0|\d{1,9}[smhd])$/, text.backupPolicies.noInterval]);
 const MILLISECONDS = duration(1, [/^(0|\d{1,9}(ms|[smhd]))$/, text.form.noTime]);
 
 /** A timestamp, which can be typed as a time from now. */

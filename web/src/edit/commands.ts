@@ -3,6 +3,7 @@ import type { KindName } from "../api/kinds";
 import type { FirewallSpec, Nic, RentOffer } from "../api/schema";
 import { moneyInput } from "../pages/cost/money";
 import { nicText } from "../pages/create/nics";
+import { orderOption } from "../pages/create/order";
 import { fromLines, toPairs, words } from "../pages/create/pairs";
 import { type Options, inProject } from "../ui/command";
 import type { Values } from "../ui/draft";
@@ -71,7 +72,7 @@ const VM: Command["options"] = {
   ...DISK_LIMITS,
   tpm: toggle("tpm"),
   hardwareVersion: option("hardware-version"),
-  machineType: option("machine-type"),
+  machineType: option("qemu-machine"),
   cpu: option("cpu", null),
   devices: entries("device", "=0"),
   cdroms: list("cdrom", "off"),
@@ -85,7 +86,9 @@ const VM: Command["options"] = {
   failover: option("failover"),
   runPolicy: option("run-policy"),
   failoverPriority: option("failover-priority", "50"),
-  failoverAfter: list("failover-after", null),
+  failoverAfter: (typed) => list(orderOption(typed.values[typed.path.replace("failoverAfter", "startDelaySeconds")]), null)(typed),
+  // The CLI removes a delay only together with the order.
+  startDelaySeconds: ({ path, text, value, values }) => (value ? { "start-delay": text || `${String(value)}s` } : values[path.replace("startDelaySeconds", "failoverAfter")]?.trim() ? undefined : {}),
   host: option("host", null),
   "placement.countries": list("where", "none"),
   "placement.attested": list("attested", "none"),

@@ -1,5 +1,5 @@
 // Watches events, and resumes from the last revision after a lost connection.
-import { ApiError, renewal, lastSeen, stream } from "../api/call";
+import { ApiError, renewal, lastSeen, messages, stream } from "../api/call";
 import type { Event, WatchResponse } from "../api/schema";
 import { pollNow, markStreamAlive } from "./freshness";
 
@@ -43,7 +43,7 @@ async function follow(onMessage: (event?: Event) => void): Promise<void> {
   onVisibilityChange();
   try {
     const body = await stream(`/v1/events:watch?sinceRevision=${lastSeen.revision}`, end.signal);
-    for await (const { event, bookmark } of messages(body)) {
+    for await (const { event, bookmark } of messages<WatchResponse>(body)) {
       markStreamAlive();
       clearTimeout(idleTimer);
       idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
@@ -54,20 +54,6 @@ async function follow(onMessage: (event?: Event) => void): Promise<void> {
     clearTimeout(idleTimer);
     clearTimeout(hidden);
     end.abort();
-  }
-}
-
-/** The messages of an event stream: `data:` lines, each a whole JSON text. */
-async function* messages(body: ReadableStream<Uint8Array>): AsyncGenerator<WatchResponse> {
-  const reader = body.getReader();
-  const decoder = new TextDecoder();
-  let rest = "";
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5)) as WatchResponse;
   }
 }
 

@@ -10,6 +10,7 @@ import { hostState } from "../pages/hosts/load";
 import { namedIn, networkPage } from "../pages/networks/data";
 import { viewAddress, views } from "../pages/vms/views";
 import { text } from "../text/more";
+import { vmState } from "../ui/state";
 import { isGranted, navEntries } from "./pages";
 import { recentPaths } from "./recent";
 import { urlPath } from "./route";
@@ -34,7 +35,7 @@ export interface Hit {
 const BY_NAME_MAX = 8;
 
 const page = (name: string, address: string, about = t.page): Hit => ({ key: address, name, about, address });
-const vmHit = (vm: Vm): Hit => ({ key: `vm ${vm.id}`, name: vm.name, about: t.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+const vmHit = (vm: Vm): Hit => ({ key: `vm ${vm.id}`, name: vm.name, about: t.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vmState(vm), vm });
 const hostHit = (host: Host): Hit => ({ key: `host ${host.id}`, name: host.name, about: t.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 
 function pages(): Hit[] {

@@ -28,6 +28,7 @@ export const PAGES: Page[] = [
   { path: "/capacity", page: lazy("Capacity") },
   { path: "/backups", page: lazy("BackupsPage") },
   { path: "/backups/*", page: lazy("BackupsPage") },
+  { path: "/backups/files/*/*", page: lazy("BackupFiles") },
   { path: "/recovery", page: lazy("Recovery") },
   { path: "/recovery/*", page: lazy("Recovery") },
   { path: "/networks", page: lazy("Networks") },

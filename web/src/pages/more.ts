@@ -14,6 +14,7 @@ import { CostPage } from "./cost/page";
 import { CreateVm } from "./create/page";
 import { EventsPage } from "./events/page";
 import { Everywhere } from "./everywhere/page";
+import { BackupFiles } from "./files/page";
 import { CreateGroup } from "./groups/create";
 import { GroupPage } from "./groups/detail";
 import { VmGroups } from "./groups/page";
@@ -53,6 +54,7 @@ export const pages = {
   AdvicePage,
   Alerts,
   Audit,
+  BackupFiles,
   BackupsPage,
   Capacity,
   CheckConnection,

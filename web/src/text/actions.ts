@@ -2,14 +2,15 @@
 import { n, vms } from "./count";
 import type { VmAction } from "../act/vm";
 
-const verbs: Record<VmAction, string> = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
+const verbs: Record<VmAction, string> = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", suspend: "Suspend", migrate: "Migrate", delete: "Delete" };
 
 const effects: Record<VmAction, string> = {
-  start: "The guest boots.",
+  start: "The guest boots, or continues if it is suspended.",
   resume: "The guest continues where it was paused.",
   stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
   reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
   pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
+  suspend: "The guest's memory is saved to its storage, and the guest ends. Start continues it where it was, even after a reboot of its host.",
   migrate: "The guest keeps running while it is copied, with a short pause at the end.",
   delete: "The guest ends, and all its disks are deleted. This cannot be undone.",
 };

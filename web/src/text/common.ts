@@ -118,6 +118,17 @@ export const common = {
     granted: "Your credential is limited to VMs, and to some actions on them.",
     only: (actions: string) => `only ${actions.replaceAll(",", ", ")}`,
   },
+  invitation: {
+    title: "You are invited to NovaCron",
+    what: "Accept to sign in and to get your credential. The link works only once.",
+    replaces: (credential = "") => `This browser is signed in as ${credential}. It is then signed in with the new credential.`,
+    accept: "Accept invitation",
+    signIn: "Go to the sign-in",
+    welcome: (name = "") => `Welcome, ${name}`,
+    keep: "You are signed in. Keep this credential, for example in a password manager: you need it for the next sign-in, and it is not shown again.",
+    fileHint: "For the CLI: “novacron context add NAME FILE”. The file signs you in here too.",
+    open: "Open the dashboard",
+  },
   signIn: {
     title: "Sign in to NovaCron",
     credential: "Credential",

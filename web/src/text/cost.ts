@@ -42,7 +42,7 @@ export const costTexts = {
   decisions: {
     label: "What needs a decision",
     exceeded: (name: string) => `The budget of ${name} is exceeded`,
-    taken: (name: string, share: string) => `${share} of the budget of ${name} is committed`,
+    committedShare: (name: string, share: string) => `${share} of the budget of ${name} is committed`,
     use: (taken: string, budget: string, day: string) => `${taken} of ${budget} are spent or reserved for rented machines until ${day}.`,
     useNext: (taken: string, budget: string) => `The rented machines would take ${taken} of ${budget} next month.`,
     nearly: "A VM whose machine does not fit into the rest waits. Nothing that runs is stopped.",
@@ -59,7 +59,7 @@ export const costTexts = {
     budget: "Budget",
     none: "no budget",
     spent: "Spent",
-    taken: "Committed",
+    committed: "Committed",
     next: "Next month",
     share: "Of the budget",
     bar: (spent: string, taken: string, budget: string) => `${spent} spent and ${taken} committed of ${budget}`,

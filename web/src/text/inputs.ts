@@ -26,6 +26,7 @@ const diskLimits: Record<string, InputText> = {
 
 const VM: Section[] = [
   ["", { image: [vmFields.image], vcpus: [vmFields.vcpus], memoryMib: [vmFields.memory], rootDiskMib: [vmFields.rootDisk, undefined, { placeholder: vmFields.rootDiskHint }], until: [vmFields.until, vmFields.untilHint] }],
+  [create.order, { failoverAfter: [vmFields.startAfter, vmFields.startAfterHint], startDelaySeconds: [vmFields.startDelay] }],
   [
     create.more,
     {
@@ -64,7 +65,6 @@ const VM: Section[] = [
       failover: [vmFields.failover, undefined, { options: create.failovers }],
       runPolicy: [vmFields.runPolicy, undefined, { options: create.runPolicies }],
       failoverPriority: [vmFields.priority, vmFields.priorityHint],
-      failoverAfter: ["Fail over after", "VMs of its project, with spaces between them."],
     },
   ],
   [

@@ -8,6 +8,7 @@ import { costTexts } from "./cost";
 import { n } from "./count";
 import { disks } from "./disks";
 import { everywhere } from "./everywhere";
+import { files } from "./files";
 import { findTexts } from "./find";
 import { forecastTexts } from "./forecasts";
 import { groupTexts } from "./groups";
@@ -130,6 +131,13 @@ const own = {
     created: (name: string) => `The credential ${name}`,
     createdHint: (address: string) =>
       `Copy it now: the cluster keeps only a hash and cannot show it again. Its user signs in at ${address} with it, or runs “novacron context add NAME FILE” with the file.`,
+    invite: "Invite by link",
+    inviteHint: "You get a link instead of the secret. Only its user sees the secret.",
+    invitation: (name: string) => `The invitation for ${name}`,
+    invitationHint: "Copy the link now: it is not shown again. It works once, within 7 days, and signs in whoever opens it first. If its user finds it used, revoke the credential.",
+    invited: "invited",
+    invitationExpired: "not accepted",
+    invitedUntil: "Invitation ends",
     own: "Your credential",
     revoke: "Revoke",
     revokeTitle: (name: string) => `Revoke ${name}?`,
@@ -154,8 +162,10 @@ const own = {
     cost: "Cost now",
     hourly: "An hour",
     month: "A month",
-    most: "At most",
-    total: (hour: string, month: string) => `${hour} now, about ${month} a month`,
+    machinePrices: "Price",
+    priceOfLimit: "Machine prices, of limit",
+    limitHint: "The price limit counts only the machines, without their disks and addresses.",
+    total: (hour: string, month: string) => `${hour} now with disks and addresses, about ${month} a month`,
     key: { missing: "Credentials of clouds are stored encrypted, and there is no key yet.", locked: "The secrets are locked since the cluster was restored." } as Record<string, string>,
     keyLink: "Go to Secrets",
     add: "Add provider",
@@ -271,4 +281,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, everywhere, receivers, recovery, ...adminTexts, ...adviceTexts, ...cloudMigrationTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...hardwareTexts, ...historyTexts, ...networkTexts, ...verbTexts };
+export const text = { ...first, ...own, everywhere, files, receivers, recovery, ...adminTexts, ...adviceTexts, ...cloudMigrationTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...hardwareTexts, ...historyTexts, ...networkTexts, ...verbTexts };

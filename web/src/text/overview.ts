@@ -3,6 +3,8 @@ import { listed, n, vms } from "./count";
 
 const abbreviate = (names: string[]) => (names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", "));
 
+const hosts = (count: number) => (count === 1 ? "1 host" : `${n(count)} hosts`);
+
 export const overview = {
   overview: {
     loading: "Looking…",
@@ -24,11 +26,15 @@ export const overview = {
         .join(" · "),
     handled: (count: number) => (count === 1 ? "1 more alert is acknowledged or silenced" : `${n(count)} more alerts are acknowledged or silenced`),
     vms,
-    hosts: (count: number) => (count === 1 ? "1 host" : `${n(count)} hosts`),
+    hosts,
     hostTitle: (name: string, count: number, load: string) => `${name}: ${vms(count)}, ${load} allocated`,
     nodes: (count: number) => (count === 1 ? "1 node" : `${n(count)} nodes`),
-    capacity: "Allocated",
-    withoutClosed: (count: number) => `Without ${count === 1 ? "1 host that is" : `${n(count)} hosts that are`} cordoned or drained.`,
+    capacity: "Allocated of bookable",
+    physical: (cpus: string, memory: string, disk: string) => `The hosts have ${cpus} CPUs, ${memory} of memory and ${disk} of disk.`,
+    bookable: (closed: number, reserved: number) => {
+      const without = [reserved && `a failover reserve of ${hosts(reserved)}`, closed && `the free capacity of ${hosts(closed)} that ${closed === 1 ? "takes" : "take"} no new VMs`].filter(Boolean);
+      return `Bookable is what VMs can get, with overcommit${without.length ? `, and without ${without.join(" and ")}` : ""}.`;
+    },
     cpus: "CPUs",
     memory: "Memory",
     disk: "Disk",

@@ -1,6 +1,6 @@
 // Whether each host can take a VM, and every reason why not.
 import type { Host, HostVerdict } from "../api/schema";
-import { hostNamed, hosts as allHosts } from "../live/cluster";
+import { hosts as allHosts } from "../live/cluster";
 import { useRows } from "../live/rows";
 import { urlPath } from "../nav/route";
 import { isZone } from "../pages/hosts/load";
@@ -25,13 +25,13 @@ export function useCandidates(all: HostVerdict[], rents: boolean): HostVerdict[]
   return all.filter(({ host, here }) => rents || here || !zones.has(host));
 }
 
-/** Replaces a "not enough" reason by the host's free and total capacity. */
-function explainReason(reason: string, host?: Host): string {
-  const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
+/** Replaces a "not enough" reason by the host's free and bookable capacity. */
+function explainReason(reason: string, verdict: HostVerdict): string {
+  const [cpus, all] = [Number(verdict.bookableCpuMillicores ?? 0), Number(verdict.bookableMemoryMib ?? 0)];
   const free = /^without enough cpu \(([^;)]+)/.exec(reason)?.[1];
   if (free) return free;
-  if (reason === "without enough cpu" && cpus) return t.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1000), decimal(cpus / 1000));
-  if (reason === "without enough memory" && all) return t.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  if (reason === "without enough cpu" && cpus) return t.cpus(decimal(Number(verdict.freeCpuMillicores ?? 0) / 1000), decimal(cpus / 1000));
+  if (reason === "without enough memory" && all) return t.memory(mib(verdict.freeMemoryMib), mib(all));
   return reason;
 }
 
@@ -82,7 +82,7 @@ export function Candidates({ hosts, chosen }: Props) {
             ))}
             <td>
               <StateIcon state={row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked"} />{" "}
-              {row.here ? t.here : row.host === chosen ? t.chosen : row.fits ? t.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; "))}
+              {row.here ? t.here : row.host === chosen ? t.chosen : row.fits ? t.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, row)).join("; "))}
               {row.rental && <small> {t.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))}</small>}
             </td>
           </tr>

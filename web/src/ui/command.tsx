@@ -10,8 +10,12 @@ export const COMMANDS_MAX = 5;
 type Option = string | number | boolean | string[] | null | undefined;
 export type Options = Record<string, Option>;
 
+/** A terminal would act on these characters when they are pasted. A guest can put them into a file's name. */
+const CONTROLS = /[\0-\x08\x0b-\x1f\x7f]/g;
+const escapeControl = (control: string) => `'$'\\x${control.charCodeAt(0).toString(16).padStart(2, "0")}''`;
+
 /** Quotes a value for the shell. An empty value becomes the placeholder `NAME`. */
-const shellQuote = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
+const shellQuote = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`).replace(CONTROLS, escapeControl)}'`);
 
 /** Builds a `novacron` command line for display; options that are empty, false or absent are left out. */
 export function novacron(verb: string, names: (string | undefined)[] = [], options: Options = {}): string {

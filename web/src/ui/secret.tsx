@@ -13,17 +13,19 @@ interface Props {
   file?: { name: string; content: string };
 }
 
+export const FileLink = ({ name, content }: NonNullable<Props["file"]>) => (
+  <div class="file">
+    <a class="button" download={name} href={`data:application/json,${encodeURIComponent(content)}`}>
+      {text.form.download(name)}
+    </a>
+  </div>
+);
+
 export const Secret = ({ title, hint, secret, command, file }: Props) => (
   <Dialog title={title} onClose={closeDialog}>
     <p>{hint}</p>
     <Command line={secret} plain={!command} />
-    {file && (
-      <div class="file">
-        <a class="button" download={file.name} href={`data:application/json,${encodeURIComponent(file.content)}`}>
-          {text.form.download(file.name)}
-        </a>
-      </div>
-    )}
+    {file && <FileLink {...file} />}
     <div class="buttons">
       <button type="button" class="main" onClick={closeDialog}>
         {text.form.kept}

@@ -15,6 +15,8 @@ function term({ not, field, label, values, compare }: Term, names: Names): strin
   const name = names[field];
   const lower = value.toLowerCase();
   if (typeof name === "function") return not ? undefined : name(lower);
+  // The API has no such phase.
+  if (name === "phase" && lower === "suspended") return `suspended${not ? "!=" : "="}true`;
   return name && `${name}${not ? "!=" : "="}${lower}`;
 }
 

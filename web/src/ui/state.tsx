@@ -53,6 +53,8 @@ const API_STATES: Record<ApiState, Appearance> = {
 
 /** States that exist only in the dashboard, or that the API's schema does not list. */
 const OTHER_STATES: Record<string, Appearance> = {
+  suspended: ["still", "moon"],
+  memory: ["still", "moon"],
   underway: ["busy", "half"],
   emptying: ["busy", "half"],
   waking: ["busy", "half"],
@@ -98,6 +100,9 @@ const SHAPES: Record<Shape, preact.JSX.Element> = {
 
 /** Returns a state's colour and shape; neutral ones for an unknown state. */
 export const appearance = (state: string): Appearance => (API_STATES as Record<string, Appearance>)[state] ?? OTHER_STATES[state] ?? ["still", "ring"];
+
+/** A VM's phase, except that the API counts a suspended VM as stopped. */
+export const vmState = ({ phase, suspended }: Pick<Vm, "phase" | "suspended">) => (suspended && phase === "stopped" ? "suspended" : phase);
 
 /** The icon alone, for use next to the state's text. */
 export function StateIcon({ state }: { state: string }) {

@@ -44,15 +44,18 @@ async function create(values: Values) {
   const [labels, isGrant] = [fromLines(values.labels), words(actions).length > 0];
   if (isGrant && group.trim()) throw ApiError.invalid("only", t.actionsOrLoad);
   if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t.needsActions);
-  const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(values), labels, project, ttlSeconds: Number(days || 90) * DAY });
+  const invite = values.invite === "true" || undefined;
+  const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(values), labels, project, ttlSeconds: Number(days || 90) * DAY, invite });
+  if (invite) return <Secret title={t.invitation(name ?? "")} hint={t.invitationHint} secret={created.link ?? ""} />;
+
   const content = await accessFile(created.bearer, project).catch(() => "");
   return <Secret title={t.created(name ?? "")} hint={group.trim() ? text.groupActions.onlyCreated : t.createdHint(dashboardUrl())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
 }
 
 function command(values: Values): string {
-  const { name, project, days, labels } = values;
+  const { name, project, days, labels, invite } = values;
   const label = Object.entries(fromLines(labels)).map((pair) => pair.join("="));
-  return novacron("credential create", [name], { ...rights(values), label, project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` });
+  return novacron("credential create", [name], { ...rights(values), label, project, ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name || "NAME"}.json` });
 }
 
 function NewCredential({ project: first }: { project: string }) {
@@ -68,6 +71,7 @@ function NewCredential({ project: first }: { project: string }) {
         { name: "role", label: t.role, kind: "select", options: t.roles, value: "viewer" },
         { name: "project", label: text.columns.project, kind: "select", options: own ? [[own, own]] : [["", t.whole], ...projects], value: first || own || "" },
         { name: "days", label: t.days, kind: "number", value: "90", path: "ttlSeconds" },
+        { name: "invite", label: t.invite, hint: t.inviteHint, kind: "check" },
         { name: "actions", label: t.actions, hint: t.actionsHint, path: "only" },
         { name: "labels", label: t.labels, kind: "pairs", format: PAIRS, hint: t.labelsHint },
         { name: "group", label: text.groupActions.only, hint: text.groupActions.onlyHint },
@@ -97,12 +101,18 @@ function revoke({ name = "", id, project }: Credential): void {
 
 const state = ({ revoked, expiresAt }: Credential) => (revoked ? "revoked" : expiresAt && Date.parse(expiresAt) < Date.now() ? "expired" : "valid");
 
+function CredentialState({ row }: { row: Credential }) {
+  if (!row.invitedUntil || state(row) !== "valid") return <State state={state(row)} />;
+  return Date.parse(row.invitedUntil) < Date.now() ? <State state="expired" word={t.invitationExpired} /> : <State state="queued" word={t.invited} />;
+}
+
 const COLUMNS: Column<Credential>[] = [
   { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text.columns.state, sortKey: state, cell: (row) => <State state={state(row)} /> },
+  { id: "state", name: text.columns.state, share: 1.1, sortKey: state, cell: (row) => <CredentialState row={row} /> },
   { id: "role", name: t.role, share: 1.5, sortKey: ({ role = "" }) => role, cell: ({ role, only }) => (only ? <span title={only}>{text.nav.only(only)}</span> : role) },
   { id: "labels", name: t.vmLabels, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
   { id: "project", name: text.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
+  { id: "invited", name: t.invitedUntil, share: 1.2, wide: true, sortKey: ({ invitedUntil = "" }) => invitedUntil, cell: ({ invitedUntil, revoked }) => !revoked && <Time at={invitedUntil} /> },
   { id: "expires", name: t.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => (expiresAt ? <Time at={expiresAt} /> : t.never) },
   {
     id: "actions",

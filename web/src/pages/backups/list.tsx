@@ -3,12 +3,14 @@ import { deleteBackup, testBackup, toggleProtection } from "../../act/backup";
 import { restore } from "../../act/restore";
 import type { Backup } from "../../api/schema";
 import { hasRole, may } from "../../api/session";
+import { navigate } from "../../nav/route";
 import { text } from "../../text/more";
 import { formatMessage } from "../../ui/message";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time, exactTime } from "../../ui/time";
 import { bytes, mib } from "../../ui/units";
+import { pageOf, rootOf } from "../files/place";
 
 const t = text.backups;
 const a = text.backupActions;
@@ -45,6 +47,7 @@ function Actions({ backup }: { backup: Backup }) {
   return (
     <span class="actions">
       {isComplete && button(text.restore.verb, restore)}
+      {isComplete && button(text.files.browse, () => navigate(pageOf(rootOf(backup))))}
       {isComplete && button(a.test, testBackup, "wide")}
       {(isComplete || backup.protected) && button(backup.protected ? a.unprotect : a.protect, toggleProtection, "wide")}
       {!backup.protected && backup.state !== "uploading" && backup.state !== "deleting" && button(text.form.delete, deleteBackup, "danger-text")}
@@ -56,7 +59,7 @@ const taken: Column<Backup> = { id: "taken", name: t.taken, sortKey: ({ takenAt 
 const state: Column<Backup> = { id: "state", name: text.columns.state, share: 1.6, cell: (row) => <BackupState backup={row} /> };
 const stores: Column<Backup> = { id: "stores", name: t.parts.stores, wide: true, share: 1.2, cell: (row) => <Copies backup={row} /> };
 const test: Column<Backup> = { id: "test", name: t.test, share: 1.2, wide: true, cell: (row) => <Test backup={row} /> };
-const actions: Column<Backup> = { id: "actions", name: text.operations.actions, share: 2.6, cell: (row) => <Actions backup={row} /> };
+const actions: Column<Backup> = { id: "actions", name: text.operations.actions, share: 3.8, cell: (row) => <Actions backup={row} /> };
 
 const OF_ONE_VM: Column<Backup>[] = [
   taken,

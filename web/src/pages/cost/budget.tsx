@@ -25,7 +25,7 @@ export function changeBudget(budget: Budget): void {
     adjust: { "budget.budgetMicros": moneyField(t.format) },
     children: (
       <p>
-        {t.taken}: {t.until(money(budget.takenMicros), lastDay(budget.month))}. {t.effect}
+        {t.committed}: {t.until(money(budget.takenMicros), lastDay(budget.month))}. {t.effect}
       </p>
     ),
   });
@@ -39,7 +39,7 @@ export const ChangeBudget = ({ budget }: { budget: Budget }) =>
     </button>
   ) : null;
 
-/** A bar of what is spent, what is taken besides, and in red what exceeds the budget. */
+/** A bar of what is spent, what is committed besides, and in red what exceeds the budget. */
 export function BudgetBar({ budget }: { budget?: Budget }) {
   if (budget?.budgetMicros === undefined) return <small>{t.none}</small>;
   const [limit, spent, taken] = [Number(budget.budgetMicros), Number(budget.spentMicros ?? 0), Number(budget.takenMicros ?? 0)];
@@ -52,7 +52,7 @@ export function BudgetBar({ budget }: { budget?: Budget }) {
   );
 }
 
-/** The section of a project's or provider's page that says what is taken, and until when. */
+/** The section of a project's or provider's page that says what is committed, and until when. */
 export function BudgetSection({ budget, costLabel }: { budget?: Budget; costLabel?: string }) {
   if (!budget?.month) return null;
   const limited = budget.budgetMicros !== undefined;
@@ -69,7 +69,7 @@ export function BudgetSection({ budget, costLabel }: { budget?: Budget; costLabe
           [t.field, limited ? money(budget.budgetMicros) : t.none],
           [t.share, limited && <BudgetBar budget={budget} />],
           [t.spent, money(budget.spentMicros)],
-          [t.taken, t.until(money(budget.takenMicros), lastDay(budget.month))],
+          [t.committed, t.until(money(budget.takenMicros), lastDay(budget.month))],
           [t.next, money(budget.takenNextMonthMicros)],
           [t.label, costLabel],
         ]}

@@ -30,7 +30,7 @@ const amount = (id: "spentMicros" | "takenMicros" | "takenNextMonthMicros", name
 const COLUMNS: Column<Budget>[] = [
   { id: "name", name: text.columns.name, share: 1.2, sortKey: ownerOf, cell: (row) => <a href={ownerPath(row)}>{ownerOf(row)}</a> },
   amount("spentMicros", t.spent),
-  amount("takenMicros", t.taken),
+  amount("takenMicros", t.committed),
   amount("takenNextMonthMicros", t.next),
   { id: "share", name: t.share, share: 1.6, wide: true, cell: (row) => <BudgetBar budget={row} /> },
   { id: "budget", name: t.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },

@@ -1,6 +1,7 @@
 // Saves a month's costs as a CSV file.
 import { get } from "../../api/call";
 import type { ListCostsResponse } from "../../api/schema";
+import { saveFile } from "../../ui/save-file";
 
 const HEAD = ["month", "project", "provider", "region", "label_key", "label_value", "own_hosts", "rented", "total", "expected", "currency"];
 
@@ -19,8 +20,5 @@ export async function downloadCsv(month: string): Promise<void> {
     quote(currency),
   ]);
   const file = new Blob([HEAD, ...lines].map((cells) => `${cells.join(",")}\r\n`), { type: "text/csv" });
-  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: `cost-${month}.csv` });
-  link.click();
-  // The browser reads the file after the click has returned.
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  saveFile(`cost-${month}.csv`, file);
 }

@@ -41,7 +41,7 @@ function aboutBudget(budget: Budget): Decision {
   return {
     id: ownerPath(budget),
     level: over ? "critical" : "warning",
-    title: over ? t.exceeded(name) : t.taken(name, percent(Math.floor(100 * share(budget)), 100)),
+    title: over ? t.exceeded(name) : t.committedShare(name, percent(Math.floor(100 * share(budget)), 100)),
     effect: `${use} ${over ? t.over : t.nearly}`,
     actions: (
       <>

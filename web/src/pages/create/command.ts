@@ -2,6 +2,7 @@
 import { inProject } from "../../ui/command";
 import type { Values } from "../../ui/draft";
 import { newNics, nicText } from "./nics";
+import { delaySeconds, orderOption } from "./order";
 import { fromLines, toPairs, words } from "./pairs";
 
 const lines = (typed?: string) => toPairs(fromLines(typed));
@@ -43,6 +44,8 @@ export const createOptions = (v: Values, defaults: Values) => ({
   failover: unless(defaults.failover ?? "", v.failover),
   "run-policy": unless("on_failure", v.runPolicy),
   "failover-priority": v.priority,
+  [orderOption(v.startDelay)]: words(v.startAfter),
+  "start-delay": words(v.startAfter).length > 0 && Boolean(delaySeconds(v.startDelay)) && v.startDelay,
   pool: v.pool,
   encrypt: v.encrypt === "true",
   host: v.host,

@@ -10,6 +10,7 @@ import { toMib } from "../../ui/units";
 import { toDevices } from "../vm/devices";
 import { EMPTY_IMAGE, hardwareDefaults, hardwareFields, isIso, toHardware } from "./hardware";
 import { NICS, newNics } from "./nics";
+import { delayField, delaySeconds } from "./order";
 import { MILLISECONDS, fromLines, fromNumberPairs, words } from "./pairs";
 
 const f = text.create.fields;
@@ -77,6 +78,14 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
         { name: "pool", label: f.pool, kind: "select", options: [["", f.noPool], ...pools.map((pool): [string, string] => [pool, pool])] },
         { name: "network", label: f.firstNetwork, kind: "select", options: [...networkOptions(networks, allBridges(hosts, bridges)), ["", f.noNetwork]], value: initial.network, path: "nics[0].network" },
         { name: "sshKeys", label: f.sshKeys, kind: "keys", hint: f.sshKeysHint, value: initial.sshKeys, path: "userData" },
+      ],
+    },
+    {
+      id: "order",
+      title: text.create.order,
+      fields: [
+        { name: "startAfter", label: f.startAfter, hint: f.startAfterHint, path: "failoverAfter" },
+        { ...delayField("startDelay", "startAfter"), path: "startDelaySeconds" },
       ],
     },
     {
@@ -173,6 +182,8 @@ export function toSpec(v: Values): VmSpec {
     failover: v.failover,
     runPolicy: v.runPolicy,
     failoverPriority: ifFilled(Number(v.priority), v.priority),
+    failoverAfter: ifFilled(words(v.startAfter), v.startAfter),
+    startDelaySeconds: ifFilled(delaySeconds(v.startDelay), v.startAfter),
     pool: v.pool,
     encrypt: v.encrypt === "true" || undefined,
     host: v.host,

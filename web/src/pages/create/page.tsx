@@ -63,8 +63,8 @@ function useForm({ arrange }: Creation) {
   const scope = session.get()?.project;
   const requested = useQuery("project");
   const projects = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects;
-  const network = useQuery("network");
-  const { typed, set, discard } = useDraft("create", network ? { network } : undefined);
+  const preset = Object.entries({ network: useQuery("network"), image: useQuery("image") }).filter(([, value]) => value);
+  const { typed, set, discard } = useDraft("create", preset.length ? Object.fromEntries(preset) : undefined);
   const first = requested || scope || "default";
   const project = typed.project ?? first;
   const options = useFormOptions(project);

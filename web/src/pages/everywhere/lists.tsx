@@ -4,7 +4,7 @@ import type { Alert, Host, Vm } from "../../api/schema";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { Labels } from "../../ui/facts";
-import { State } from "../../ui/state";
+import { State, vmState } from "../../ui/state";
 import type { Column } from "../../ui/table";
 import { Time } from "../../ui/time";
 import { mib } from "../../ui/units";
@@ -52,7 +52,7 @@ export const VMS: List<Vm> = {
   command: "vm list -A",
   search: searchData,
   columns: [
-    ...firstColumns<Vm>(({ project, name }) => urlPath`/vms/${project}/${name}`, ({ phase }) => phase),
+    ...firstColumns<Vm>(({ project, name }) => urlPath`/vms/${project}/${name}`, vmState),
     plain("host", c.host, ({ host }) => host, 1.4),
     plain("project", c.project, ({ project }) => project),
     { id: "cpus", name: c.cpus, share: 0.6, wide: true, number: true, sortKey: ({ spec }) => spec.vcpus, cell: ({ spec }) => spec.vcpus },

@@ -10,7 +10,7 @@ import { toMs } from "../../ui/time";
 import type { FormOptions } from "../create/fields";
 import { isIso } from "../create/hardware";
 import { words } from "../create/pairs";
-import { specFields } from "../vm/change";
+import { specFields, startDelay } from "../vm/change";
 
 const t = text.groupFields;
 
@@ -95,6 +95,7 @@ export function templateForm(group: Pick<VmGroup, "spec">, options: FormOptions 
     image: { options: choices(images.filter((image) => !isIso(image)).map(({ name }) => name)) },
     pool: { options: [["", text.create.fields.noPool], ...choices(hosts.flatMap((host) => host.pools ?? []))] },
     failover: { options: [["", t.usualFailover], ...text.create.failovers] },
+    startDelaySeconds: { control: startDelay(group.spec?.template ?? {}, "template.") },
     userData: { codec: FILE },
     networkConfig: { codec: FILE },
   };

@@ -4,7 +4,7 @@ import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { Labels } from "../../ui/facts";
 import { HostName } from "../../ui/host-name";
-import { State } from "../../ui/state";
+import { State, vmState } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { networkPage } from "./data";
 
@@ -26,7 +26,7 @@ const link = ({ vm }: Member) => <a href={urlPath`/vms/${vm.project}/${vm.name}/
 
 const COLUMNS: Column<Member>[] = [
   { id: "name", name: c.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link },
-  { id: "state", name: c.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => <State state={vm.phase} /> },
+  { id: "state", name: c.state, wide: true, sortKey: ({ vm }) => vmState(vm), cell: ({ vm }) => <State state={vmState(vm)} /> },
   { id: "project", name: c.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
   { id: "network", name: t.network, sortKey: ({ address }) => address?.network ?? "", cell: ({ vm, address }) => <a href={networkPage(vm.project, address?.network)}>{address?.network}</a> },
   { id: "ipv4", name: t.ipv4, share: 1.2, sortKey: ({ address }) => address?.ipv4 ?? "", cell: ({ address }) => address?.ipv4 },

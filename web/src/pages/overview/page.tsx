@@ -28,7 +28,7 @@ export function Overview() {
   const guests = useRows(vms);
   const running = useRows(operations);
   const raised = useRows(alerts);
-  const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined, { kinds: ["provider"] }).value?.providers ?? [];
+  const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined, { kinds: ["provider", "vm"], minIntervalMs: 4000 }).value?.providers ?? [];
   const state = useCell(freshness);
   useCell(now);
   const frozen = state === "frozen";
@@ -86,7 +86,7 @@ export function Overview() {
           {clusterWide && clusterInfo && <Nodes cluster={clusterInfo} />}
         </div>
         <div>
-          {clusterWide && hosts.complete && <Capacity hosts={own} providers={providers} />}
+          {clusterWide && clusterInfo && <Capacity capacity={clusterInfo.capacity} providers={providers} />}
           {operations.complete && (
             <section>
               <h2>

@@ -1,11 +1,11 @@
 // The overview's sections: VM phases, capacity, hosts and nodes.
-import type { Cluster, Host, Provider, Vm } from "../../api/schema";
+import type { Amounts, Cluster, ClusterCapacity, Host, Provider, Vm } from "../../api/schema";
 import { hasGrant, hasRole, session } from "../../api/session";
 import { unreachableSince } from "../../live/freshness";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { Bar, Meter } from "../../ui/meter";
-import { StateIcon, State, appearance } from "../../ui/state";
+import { StateIcon, State, appearance, vmState } from "../../ui/state";
 import { clockTime } from "../../ui/time";
 import { count, decimal, mib, perHour, perMonth, percent, roundMoney } from "../../ui/units";
 import { monthName, useCosts } from "../cost/use-costs";
@@ -15,12 +15,12 @@ import { nodeState, unreachableNodes } from "./problems";
 const t = text.overview;
 
 /** Display order, from running to not running. */
-const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
+const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "suspended", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
 
 /** The number of VMs in each phase, as a stacked bar and as links. */
 export function Phases({ vms }: { vms: Vm[] }) {
   const counts = new Map<string, number>();
-  for (const { phase = "" } of vms) counts.set(phase, (counts.get(phase) ?? 0) + 1);
+  for (const phase of vms.map(vmState)) counts.set(phase, (counts.get(phase) ?? 0) + 1);
   const rows = [...counts].sort(([a], [b]) => ORDER.indexOf(a) - ORDER.indexOf(b));
   return (
     <section class="phases">
@@ -47,25 +47,35 @@ export function Phases({ vms }: { vms: Vm[] }) {
   );
 }
 
-const sum = (hosts: Host[], field: "cpuMillicores" | "usedCpuMillicores" | "memoryMib" | "usedMemoryMib" | "diskMib" | "usedDiskMib") =>
-  hosts.reduce((total, host) => total + Number(host[field] ?? 0), 0);
+const RESOURCES: [label: string, field: keyof Amounts, format: (amount: number) => string][] = [
+  [t.cpus, "cpuMillicores", (millicores) => decimal(millicores / 1000)],
+  [t.memory, "memoryMib", mib],
+  [t.disk, "diskMib", mib],
+];
 
-/** Allocated and total capacity of the ready hosts that take new VMs. */
-export function Capacity({ hosts, providers }: { hosts: Host[]; providers: Provider[] }) {
-  const reachable = hosts.filter(({ status }) => status === "ready");
-  const ready = reachable.filter(({ schedule }) => (schedule || "open") === "open");
-  const [cpu, cpus] = [sum(ready, "usedCpuMillicores") / 1000, sum(ready, "cpuMillicores") / 1000];
-  const [memory, totalMemory] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
-  const [disk, disks] = [sum(ready, "usedDiskMib"), sum(ready, "diskMib")];
-  const cost = providers.reduce((total, provider) => total + Number(provider.priceMicrosPerHour ?? 0), 0);
+function OwnCapacity({ capacity: { physical, bookable, allocated, closedHosts = 0, reserveHosts = 0 } }: { capacity: ClusterCapacity }) {
+  const [cpus = "", memory = "", disk = ""] = RESOURCES.map(([, field, format]) => format(Number(physical?.[field] ?? 0)));
+  return (
+    <>
+      {RESOURCES.map(([label, field, format]) => {
+        const [part, whole] = [Number(allocated?.[field] ?? 0), Number(bookable?.[field] ?? 0)];
+        return <Meter key={field} label={label} part={part} whole={whole} caption={t.of(format(part), format(whole))} />;
+      })}
+      <p class="hint">
+        {t.physical(cpus, memory, disk)} {t.bookable(closedHosts, reserveHosts)}
+      </p>
+    </>
+  );
+}
+
+/** The capacity of the cluster's own hosts, and the cost of rented machines. A node of an older release reports no capacity. */
+export function Capacity({ capacity, providers }: { capacity?: ClusterCapacity; providers: Provider[] }) {
+  const cost = providers.reduce((total, provider) => total + Number(provider.costMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);
   return (
     <section>
       <h2>{t.capacity}</h2>
-      <Meter label={t.cpus} part={cpu} whole={cpus} caption={t.of(decimal(cpu), decimal(cpus))} />
-      <Meter label={t.memory} part={memory} whole={totalMemory} caption={t.of(mib(memory), mib(totalMemory))} />
-      <Meter label={t.disk} part={disk} whole={disks} caption={t.of(mib(disk), mib(disks))} />
-      {ready.length < reachable.length && <p class="hint">{t.withoutClosed(reachable.length - ready.length)}</p>}
+      {capacity && <OwnCapacity capacity={capacity} />}
       {providers.length > 0 && (
         <p class="rented">
           <a href="/providers">{t.rented(machines)}</a>

@@ -53,7 +53,8 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
   const { value: provider, error } = useFetch<Provider>(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], pollMs: 60_000, showsError: true });
   const within: [string, string] = [text.pages.providers ?? "", "/providers"];
   if (!provider) return <Heading title={name} within={within}>{placeholderText(error, t.missing)}</Heading>;
-  const cost = Number(provider.priceMicrosPerHour ?? 0);
+  const cost = Number(provider.costMicrosPerHour ?? 0);
+  const price = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return (
     <>
@@ -66,8 +67,9 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
         <div>
           <section>
             <h2>{t.limits}</h2>
-            <Meter label={t.cost} part={cost} whole={limit} caption={text.overview.of(perHour(cost), perHour(limit))} />
+            <Meter label={t.machinePrices} part={price} whole={limit} caption={text.overview.of(perHour(price), perHour(limit))} />
             <Meter label={text.columns.cpus} part={provider.vcpus ?? 0} whole={provider.vcpusMax ?? 0} caption={text.overview.of(count(provider.vcpus), count(provider.vcpusMax))} />
+            <p class="hint">{t.limitHint}</p>
           </section>
           <BudgetSection budget={provider.budget} />
         </div>

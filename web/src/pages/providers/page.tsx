@@ -12,7 +12,7 @@ import { type Column, Table } from "../../ui/table";
 import { count, perHour, perMonth } from "../../ui/units";
 
 const t = text.providers;
-const cost = ({ priceMicrosPerHour = "0" }: Provider) => Number(priceMicrosPerHour);
+const cost = ({ costMicrosPerHour = "0" }: Provider) => Number(costMicrosPerHour);
 
 const COLUMNS: Column<Provider>[] = [
   { id: "name", name: text.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/providers/${name}`}>{name}</a> },
@@ -22,7 +22,7 @@ const COLUMNS: Column<Provider>[] = [
   { id: "cpus", name: text.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text.overview.of(count(vcpus), count(vcpusMax)) },
   { id: "cost", name: t.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
   { id: "month", name: t.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) },
+  { id: "most", name: t.priceOfLimit, number: true, wide: true, share: 1.8, cell: ({ priceMicrosPerHour, priceMaxMicrosPerHour }) => text.overview.of(perHour(priceMicrosPerHour), perHour(priceMaxMicrosPerHour)) },
 ];
 
 export function Providers() {

@@ -1,9 +1,9 @@
 // The dialog to change a VM's spec.
 import type { Disk, Nic, Vm, VmSpec } from "../../api/schema";
 import { seesCluster } from "../../api/session";
-import { type Codec, FILE } from "../../edit/codec";
+import { type Codec, FILE, SECONDS } from "../../edit/codec";
 import { EditDialog } from "../../edit/dialog";
-import { type Adjustment, type FormSpec, fieldsOf, formOf } from "../../edit/form";
+import { type Adjustment, type Control, type FormSpec, fieldsOf, formOf } from "../../edit/form";
 import { text } from "../../text";
 import { openDialog } from "../../ui/dialog";
 import type { Values } from "../../ui/draft";
@@ -12,6 +12,7 @@ import { type FormOptions, networkChoices } from "../create/fields";
 import { CPU_MODELS } from "../create/hardware";
 import { nicText, toNics } from "../create/nics";
 import { useFormOptions } from "../create/options";
+import { delayField, delaySeconds } from "../create/order";
 import { words } from "../create/pairs";
 
 const NICS: Codec<Nic[]> = { show: (nics) => nics.map(nicText).join(" "), parse: toNics };
@@ -21,6 +22,12 @@ const DISKS: Codec<Disk[]> = {
   show: (disks) => disks.map(({ sizeMib }) => sizeInput(sizeMib)).join(" "),
   parse: (typed) => words(typed).map((size) => ({ sizeMib: toMib(size) })),
 };
+
+/** The delay of a spec whose inputs begin with `prefix`. An order without a delay shows 0s, because an empty field means the default. */
+export const startDelay = ({ failoverAfter }: Partial<VmSpec>, prefix = ""): Control<number> => ({
+  fields: (seconds) => [{ ...delayField(`${prefix}startDelaySeconds`, `${prefix}failoverAfter`), value: seconds || failoverAfter?.length ? SECONDS.show(seconds ?? 0) : "" }],
+  read: (values) => delaySeconds(values[`${prefix}startDelaySeconds`]),
+});
 
 /** The fields of a VM's spec that differ from the usual ones. */
 export const specFields = (options: FormOptions = {}): Record<string, Adjustment> => ({
@@ -38,7 +45,7 @@ function formSpec(vm: Pick<Vm, "spec">, options?: FormOptions): FormSpec {
   return {
     kind: "vm",
     object: vm,
-    adjust: { ...shared, host: { ...shared.host, hint: text.vm.pinHint }, vcpus: { hint: text.vm.sizeHint }, memoryMib: { hint: text.vm.sizeHint } },
+    adjust: { ...shared, startDelaySeconds: { control: startDelay(vm.spec) }, host: { ...shared.host, hint: text.vm.pinHint }, vcpus: { hint: text.vm.sizeHint }, memoryMib: { hint: text.vm.sizeHint } },
     only: (path) => (path === "disks" ? Boolean(vm.spec.disks) : path !== "host" || seesCluster()),
   };
 }

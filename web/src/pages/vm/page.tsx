@@ -1,9 +1,11 @@
 // One VM: its state, actions and tabs.
 import { useEffect, useRef } from "preact/hooks";
 import { hasVmMenu, openVmMenu } from "../../act/menus";
-import { VM_ACTIONS, actOn, activate, isAllowed, isAvailable } from "../../act/vm";
+import { makeTemplate } from "../../act/template";
+import { VM_ACTIONS, actOn, activate, discardMemory, isAllowed, isAvailable } from "../../act/vm";
+import { noSnapshot } from "../../act/vm-verbs";
 import type { Vm } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasRole, may } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { PageLink } from "../../nav/link";
@@ -16,7 +18,7 @@ import { HostName } from "../../ui/host-name";
 import { placeholderText } from "../../ui/errors";
 import { MenuButton } from "../../ui/menu";
 import { formatMessage } from "../../ui/message";
-import { State } from "../../ui/state";
+import { State, vmState } from "../../ui/state";
 import { Tabs } from "../../ui/tabs";
 import { groupPage } from "../groups/data";
 import { changeVm } from "./change";
@@ -26,13 +28,13 @@ const t = text.vm;
 
 export function VmPage({ names: [project = "", name = "", part = "summary"] }: PageProps) {
   const named = useRows(vms).find((vm) => vm.name === name && vm.project === project);
-  // The page follows its VM through a rename.
+  // The page follows its VM through a rename, and to another project.
   const shownId = useRef("");
   const live = vms.get(shownId.current) ?? named;
   shownId.current = live?.id ?? "";
   useEffect(() => {
-    if (live && live.name !== name) replacePath(urlPath`/vms/${project}/${live.name}` + (part === "summary" ? "" : urlPath`/${part}`));
-  }, [live?.name]);
+    if (live && (live.name !== name || live.project !== project)) replacePath(urlPath`/vms/${live.project}/${live.name}` + (part === "summary" ? "" : urlPath`/${part}`));
+  }, [live?.name, live?.project]);
   // The VM may be missing from the cache, whose size is limited.
   const fetched = useFetch<Vm>(live || !vms.complete ? undefined : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
@@ -45,7 +47,7 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
   return (
     <>
       <Heading title={name} within={within} actions={hasVmMenu() && <Actions vm={vm} />}>
-        <State state={vm.phase} />
+        <State state={vmState(vm)} />
         {vm.host && (
           <span>
             {t.on} <HostName name={vm.host} />
@@ -61,6 +63,7 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
         </span>
       </Heading>
       {vm.message && <p class="message">{formatMessage(vm.message)}</p>}
+      {vmState(vm) === "suspended" && <p class="message fine">{text.suspension.suspended}</p>}
       {vm.membership?.message && <p class="message">{formatMessage(vm.membership.message)}</p>}
       {vm.misplacement && <p class="message">{t.misplaced(vm.misplacement)}</p>}
       {vm.restartNeeded && <p class="message">{vm.phase === "stopped" ? t.startNeeded : t.restartNeeded}</p>}
@@ -79,6 +82,11 @@ function Actions({ vm }: { vm: Vm }) {
           {text.vmActions.verbs[action]}
         </button>
       ))}
+      {vmState(vm) === "suspended" && may("power") && (
+        <button type="button" onClick={() => discardMemory(vm)}>
+          {text.suspension.discard}
+        </button>
+      )}
       {hasRole("operator") && (
         <>
           {vm.phase === "passive" && (
@@ -86,6 +94,9 @@ function Actions({ vm }: { vm: Vm }) {
               {text.activation.verb}
             </button>
           )}
+          <button type="button" disabled={Boolean(noSnapshot(vm))} title={noSnapshot(vm) || undefined} onClick={() => makeTemplate(vm)}>
+            {text.templates.verb}
+          </button>
           <button type="button" onClick={() => changeVm(vm)}>
             {t.change}
           </button>

@@ -10,7 +10,7 @@ import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { Facts, Labels } from "../../ui/facts";
 import { Notes } from "../../ui/notes";
-import { Time } from "../../ui/time";
+import { Time, durationInput } from "../../ui/time";
 import { mib, monthly, perHour, roundTrips } from "../../ui/units";
 import { VmReplica } from "../backups/replicas";
 import { Health } from "../groups/members";
@@ -19,6 +19,14 @@ import { OperationLine } from "../operations/line";
 const t = text.vm;
 const f = text.create.fields;
 const RECENT_MAX = 5;
+
+const StartOrder = ({ vm: { project, spec } }: { vm: Vm }) => (
+  <>
+    {spec.startDelaySeconds ? t.startsAfter(durationInput(spec.startDelaySeconds * 1000)) : t.after}{" "}
+    {spec.failoverAfter?.map((name, index) => [index > 0 && ", ", <a href={urlPath`/vms/${project}/${name}`}>{name}</a>])}
+    {!spec.startDelaySeconds && t.onlyFailovers}
+  </>
+);
 
 export function Summary({ vm }: { vm: Vm }) {
   const spec = vm.spec ?? {};
@@ -44,6 +52,7 @@ export function Summary({ vm }: { vm: Vm }) {
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && <Labels labels={spec.labels} />],
               [t.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
               [t.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [text.create.order, spec.failoverAfter && <StartOrder vm={vm} />],
               [t.rules, rules.length > 0 && <PageLink to={urlPath`/vms/${vm.project}/${vm.name}/placement`}>{rules.map(([key, value]) => `${key}=${value}`).join(", ")}</PageLink>],
               [f.countries, spec.placement?.countries?.join(", ")],
               [f.attested, spec.placement?.attested?.join(", ")],

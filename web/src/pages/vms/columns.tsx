@@ -5,7 +5,7 @@ import { text } from "../../text/more";
 import { Labels } from "../../ui/facts";
 import { HostName, firstLine } from "../../ui/host-name";
 import { Bar } from "../../ui/meter";
-import { State } from "../../ui/state";
+import { State, vmState } from "../../ui/state";
 import type { Column } from "../../ui/table";
 import { Time } from "../../ui/time";
 import { bytes, mib, monthly, percent } from "../../ui/units";
@@ -69,7 +69,7 @@ export function allColumns({ uses, backups }: Extras = {}): Column<Vm>[] {
   );
   return [
     { id: "name", name: t.name, share: 2.1, sortKey: ({ name }) => name, cell: link },
-    { id: "state", name: t.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => <State state={vm.phase} /> },
+    { id: "state", name: t.state, share: 1.3, sortKey: vmState, cell: (vm) => <State state={vmState(vm)} /> },
     { id: "host", name: t.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => <HostCell vm={vm} /> },
     textColumn("project", t.project, ({ project }) => project),
     textColumn("group", text.groups.group, ({ group }) => group),

@@ -4,6 +4,7 @@ import type { BackupStatus, ListUseResponse, Sample, Snapshot, Use, Vm } from ".
 import { vms } from "../../live/cluster";
 import { useFetch } from "../../ui/fetch";
 import type { Names } from "../../ui/selector";
+import { vmState } from "../../ui/state";
 import { mib } from "../../ui/units";
 import { listPath, useList } from "../backups/data";
 import { type SearchData, type Term, matchesFilter } from "./filter";
@@ -116,8 +117,8 @@ export function searchData(vm: Vm): SearchData {
   const network = nics.map(({ network = "" }) => network);
   // Formatting a number takes longer than all the rest, and few sizes occur.
   if (!memoryTexts.has(memoryMib)) memoryTexts.set(memoryMib, mib(memoryMib).replace(" ", ""));
-  const words = [vm.name, vm.phase, vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...(vm.addresses ?? []), ...network, ...pairs, description].join(" ").toLowerCase();
-  const fields = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
+  const words = [vm.name, vmState(vm), vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...(vm.addresses ?? []), ...network, ...pairs, description].join(" ").toLowerCase();
+  const fields = { name: vm.name, state: vmState(vm), host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
   const result = { words, labels, fields, ids: [vm.id, ...(vm.macs ?? [])].join(" ") };
   cache.set(vm, result);
   return result;

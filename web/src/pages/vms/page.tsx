@@ -13,7 +13,7 @@ import { Command, allProjects, novacron } from "../../ui/command";
 import { Choices, Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { MenuButton } from "../../ui/menu";
-import { State } from "../../ui/state";
+import { State, vmState } from "../../ui/state";
 import { ActionGroup } from "../../ui/outdated";
 import { selector, terms } from "../../ui/selector";
 import { Table } from "../../ui/table";
@@ -109,7 +109,7 @@ function States({ vms, filter, extras }: { vms: Vm[]; filter: string; extras: Ex
   const rest = toggle(filter, "state", "");
   const counts = useMemo(() => {
     const counts = new Map<string, number>();
-    for (const vm of matching(vms, parse(rest), extras)) counts.set(vm.phase ?? "", (counts.get(vm.phase ?? "") ?? 0) + 1);
+    for (const vm of matching(vms, parse(rest), extras)) counts.set(vmState(vm), (counts.get(vmState(vm)) ?? 0) + 1);
     return [...counts].sort(([, a], [, b]) => b - a);
   }, [vms, rest, extras]);
   const current = /(?:^|\s)state:(\S+)/.exec(filter)?.[1] ?? "";

@@ -32,7 +32,7 @@ const COLUMNS: Column<Volume>[] = [
   { id: "vm", name: t.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && <a href={urlPath`/vms/${project}/${vm}/hardware`}>{vm}</a> },
   { id: "place", name: t.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "actions", name: text.operations.actions, share: 2.6, cell: (volume) => hasRole("operator") && <Actions volume={volume} /> },
+  { id: "actions", name: text.operations.actions, share: 2.6, cell: (volume) => (volume.memoryOf ? <MemoryOf volume={volume} /> : hasRole("operator") && <Actions volume={volume} />) },
 ];
 
 function openMenu(volume: Volume, at: Point): void {
@@ -41,6 +41,15 @@ function openMenu(volume: Volume, at: Point): void {
     { label: text.moves.volume, act: () => moveVolume(volume) },
   ];
   openDialog(<Menu title={volume.name ?? ""} items={items} at={at} />);
+}
+
+/** A volume with a guest's memory has no actions: it is deleted with its snapshot. */
+function MemoryOf({ volume: { project, memoryOf = "" } }: { volume: Volume }) {
+  return (
+    <a href={urlPath`/vms/${project}/${memoryOf.split("/")[0]}/snapshots`} title={t.memoryOf(memoryOf)}>
+      {t.memoryOf(memoryOf)}
+    </a>
+  );
 }
 
 function Actions({ volume }: { volume: Volume }) {

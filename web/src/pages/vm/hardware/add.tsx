@@ -14,7 +14,7 @@ const t = text.hardware;
 
 function itemsOf(vm: Vm, volumes: Volume[]): MenuItem[] {
   const lacks = (capability: string) => (supports(vm, capability) ? undefined : text.obstacles.unsupported(Boolean(vm.rental)));
-  const available = volumes.filter((volume) => !volume.vm);
+  const available = volumes.filter((volume) => !volume.vm && !volume.memoryOf);
   const hasAllDrives = (vm.spec.cdroms?.length ?? 0) >= DRIVES_MAX;
 
   return [
