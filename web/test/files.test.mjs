@@ -106,6 +106,20 @@ test("a large file has a command instead of a download, also behind a link", asy
   await dialog.getByText(/:\/latest/).waitFor();
 });
 
+test("an archive that grows too large is given up", async () => {
+  const page = await browse();
+  await link(page, "etc/").waitFor();
+  await page.evaluate((size) => {
+    const message = new TextEncoder().encode(`data: {"data":"${"A".repeat(size)}"}\n\n`);
+    const original = fetch;
+    const endless = () => new Response(new ReadableStream({ pull: (stream) => stream.enqueue(message) }));
+    window.fetch = async (path, options) => (path.includes(":readFile") ? endless() : original(path, options));
+  }, MIB);
+  await activate(downloadOf(page, "etc/"));
+  await button(page, "Show command").click();
+  await page.getByRole("heading", { name: "etc.tar is too large for the browser" }).waitFor();
+});
+
 test("the page says that it is opening, that a listing is incomplete, and why the node refuses", async () => {
   let respond;
   const page = await browse(new Promise((resolve) => (respond = resolve)));
@@ -118,7 +132,14 @@ test("the page says that it is opening, that a listing is incomplete, and why th
   await link(page, "/dev/sda1").click();
   await row(page, "Files", "Übersicht.txt").waitFor();
   await link(page, "/dev/sda3").click();
+  await page.getByRole("alert").getByText(/it is encrypted/i).waitFor();
+  await link(page, "/dev/sda2").click();
   await page.getByRole("alert").getByText(/the backup has no disks/i).waitFor();
+
+  await page.reload();
+  await page.getByLabel("File system").fill("/dev/sda1");
+  await button(page, "Open").click();
+  await row(page, "Files", "Übersicht.txt").waitFor();
 });
 
 test("a command has a guest's control characters only as escapes", async () => {

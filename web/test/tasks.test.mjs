@@ -40,11 +40,11 @@ test("a suspended VM continues at its start, or discards its memory", async () =
   await untilIdle(cluster);
 
   const volumes = await browser.visit("/volumes");
-  await row(volumes, "Volumes", "Memory of desk/").waitFor();
+  await volumes.getByTitle(/^Memory of desk\//).waitFor();
   assert.equal(await button(volumes, "Attach").count(), 0);
   const list = await browser.visit("/vms?q=state:suspended");
   await row(list, "VMs", "desk").waitFor();
-  assert.match(await run(list, ""), /desk/);
+  assert.equal(await row(list, "VMs", "desk").getByText("stopped").count(), 0);
 
   await button(page, "Start").click();
   await until(cluster, `${VMS}/desk`, ({ phase, suspended, operation }) => phase === "running" && !suspended && !operation);
@@ -119,7 +119,7 @@ test("a VM becomes a template, and a VM that is created from it starts after ano
 
   await type(page.locator(".create form"), { Name: "app", CPUs: "1", Memory: "256M", "Start after": "base", "Start delay": "30s" });
   assert.match(await page.locator(".create form .command code").textContent(), /--start-after base --start-delay 30s/);
-  await button(page, "Create VM").click();
+  await button(page, "Create").click();
   await fact(page, "Start order").getByText("30s after base").waitFor();
   assert.equal((await api("GET", `${VMS}/app`)).spec.image, "golden");
 });

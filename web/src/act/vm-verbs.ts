@@ -54,7 +54,7 @@ export const VM_VERBS: Verb<Vm>[] = [
     id: "move-to-project",
     label: text.projectMove.verb,
     allowed: () => hasRole("operator", "cluster"),
-    obstacle: (vm) => inGroup(vm) || (vm.phase !== "stopped" && text.projectMove.notStopped) || busy(vm),
+    obstacle: (vm) => inGroup(vm) || (vm.suspended && why.state("suspended")) || (vm.phase !== "stopped" && text.projectMove.notStopped) || busy(vm),
     run: one(moveToProject),
   },
   { id: "rename", label: t.rename, allowed, obstacle: busy, run: one(rename) },

@@ -26,11 +26,11 @@ function decode(base64: string): Uint8Array<ArrayBuffer> {
   return decoded;
 }
 
-function showCommand(place: Place, file: BackupFile): void {
+function showCommand(place: Place, file: BackupFile, isLarge = true): void {
   const name = fileName(place, file);
   openDialog(
-    <ActionDialog title={t.tooLargeTitle(name)} verb={t.download} command={() => commandFor("cp", place, `./${name}`)}>
-      <p>{t.tooLargeHint(bytes(BYTES_MAX))}</p>
+    <ActionDialog title={isLarge ? t.tooLargeTitle(name) : t.downloading(name)} verb={t.download} command={() => commandFor("cp", place, `./${name}`)}>
+      <p>{isLarge ? t.tooLargeHint(bytes(BYTES_MAX)) : t.brokenHint}</p>
     </ActionDialog>,
   );
 }
@@ -60,7 +60,7 @@ async function receive(place: Place, file: BackupFile): Promise<void> {
     throw new Error(t.broken);
   } catch (error) {
     if (end.signal.aborted) task.succeed(text.results.cancelled);
-    else task.fail(errorMessage(error));
+    else task.fail(errorMessage(error), { buttons: [[t.showCommand, () => showCommand(place, file, false)]] });
   }
 }
 

@@ -1,12 +1,13 @@
 // The files in a backup, a directory at a time. Their names come from the guest.
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { Backup, BackupFile, BackupFilesystem } from "../../api/schema";
 import type { PageProps } from "../../nav/pages";
-import { urlPath, useQuery } from "../../nav/route";
+import { navigate, urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
 import { Command } from "../../ui/command";
 import { errorMessage, placeholderText } from "../../ui/errors";
 import { useFetch } from "../../ui/fetch";
+import { Field } from "../../ui/field";
 import { Heading } from "../../ui/heading";
 import { formatMessage } from "../../ui/message";
 import { State } from "../../ui/state";
@@ -76,6 +77,7 @@ export function BackupFiles({ names: [project = "", id = ""] }: PageProps) {
 function Directory({ place }: { place: Place }) {
   const { listing, filesystems, retry } = useListing(place);
   const { found, files, moreFiles = 0, isComplete, error } = listing;
+  const problem = filesystems?.find(({ device }) => device === place.filesystem)?.problem;
   const rows = useMemo((): Row[] => {
     // A link may lead to a file.
     if (found && found.kind !== "directory") return [{ ...found, name: partsOf(place).at(-1), id: "", place }];
@@ -94,7 +96,7 @@ function Directory({ place }: { place: Place }) {
         </div>
         {error !== undefined && (
           <p class="message" role="alert">
-            {errorMessage(error)}{" "}
+            {problem ? formatMessage(problem) : errorMessage(error)}{" "}
             <button type="button" class="small" onClick={retry}>
               {text.results.again}
             </button>
@@ -110,6 +112,7 @@ function Directory({ place }: { place: Place }) {
         <Command line={commandFor("ls", place)} />
       </section>
       {filesystems && <Filesystems all={filesystems} place={place} />}
+      {!filesystems && error !== undefined && <DeviceForm place={place} />}
     </div>
   );
 }
@@ -126,6 +129,21 @@ function Path({ place }: { place: Place }) {
         </span>
       ))}
     </nav>
+  );
+}
+
+/** The node lists no file systems if it cannot open the guest's own tree, so the user must name one. */
+function DeviceForm({ place }: { place: Place }) {
+  const [device, setDevice] = useState(place.filesystem);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    navigate(pageOf(rootOf(place.backup, device.trim())));
+  };
+  return (
+    <form class="filesystems" onSubmit={submit}>
+      <Field name="filesystem" label={t.filesystem} hint={t.filesystemHint} placeholder="/dev/sda1" current={device} onChange={setDevice} />
+      <button>{t.open}</button>
+    </form>
   );
 }
 

@@ -26,7 +26,8 @@ const DISKS: Codec<Disk[]> = {
 /** The delay of a spec whose inputs begin with `prefix`. An order without a delay shows 0s, because an empty field means the default. */
 export const startDelay = ({ failoverAfter }: Partial<VmSpec>, prefix = ""): Control<number> => ({
   fields: (seconds) => [{ ...delayField(`${prefix}startDelaySeconds`, `${prefix}failoverAfter`), value: seconds || failoverAfter?.length ? SECONDS.show(seconds ?? 0) : "" }],
-  read: (values) => delaySeconds(values[`${prefix}startDelaySeconds`]),
+  // An update without a value would keep the old delay.
+  read: (values) => delaySeconds(values[`${prefix}startDelaySeconds`]) ?? 0,
 });
 
 /** The fields of a VM's spec that differ from the usual ones. */

@@ -47,7 +47,7 @@ function openMenu(volume: Volume, at: Point): void {
 function MemoryOf({ volume: { project, memoryOf = "" } }: { volume: Volume }) {
   return (
     <a href={urlPath`/vms/${project}/${memoryOf.split("/")[0]}/snapshots`} title={t.memoryOf(memoryOf)}>
-      {t.memoryOf(memoryOf)}
+      {t.showSnapshot}
     </a>
   );
 }
