@@ -3,10 +3,12 @@ import {
   ActionGroup,
   ApiError,
   Bar,
+  Cell,
   Command,
   Dialog,
   Dialogs,
   Field,
+  FileLink,
   Heading,
   J,
   Meter,
@@ -33,6 +35,7 @@ import {
   followLinks,
   formatMessage,
   freshness,
+  hadNoEffect,
   hasGrant,
   hasRole,
   hostState,
@@ -58,6 +61,7 @@ import {
   perHour,
   perMonth,
   percent,
+  postAndWait,
   questions,
   recheckSession,
   redirectToIssuer,
@@ -82,6 +86,7 @@ import {
   useProblems,
   useRows,
   useSources,
+  vmState,
   vms2 as vms,
   withMore,
   y
@@ -89,10 +94,10 @@ import {
 
 // src/pages/overview/sections.tsx
 var t = text.overview;
-var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
+var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "suspended", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
 function Phases({ vms: vms2 }) {
   const counts = /* @__PURE__ */ new Map();
-  for (const { phase = "" } of vms2) counts.set(phase, (counts.get(phase) ?? 0) + 1);
+  for (const phase of vms2.map(vmState)) counts.set(phase, (counts.get(phase) ?? 0) + 1);
   const rows = [...counts].sort(([a2], [b]) => ORDER.indexOf(a2) - ORDER.indexOf(b));
   return a("section", { class: "phases", children: [
     a("h2", { children: a("a", { href: "/vms", children: t.vms(vms2.length) }) }),
@@ -106,21 +111,31 @@ function Phases({ vms: vms2 }) {
     !hasGrant() && session.get()?.project && a(ExpectedCost, {})
   ] });
 }
-var sum = (hosts2, field) => hosts2.reduce((total, host) => total + Number(host[field] ?? 0), 0);
-function Capacity({ hosts: hosts2, providers }) {
-  const reachable = hosts2.filter(({ status }) => status === "ready");
-  const ready = reachable.filter(({ schedule }) => (schedule || "open") === "open");
-  const [cpu, cpus] = [sum(ready, "usedCpuMillicores") / 1e3, sum(ready, "cpuMillicores") / 1e3];
-  const [memory, totalMemory] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
-  const [disk, disks] = [sum(ready, "usedDiskMib"), sum(ready, "diskMib")];
-  const cost = providers.reduce((total, provider) => total + Number(provider.priceMicrosPerHour ?? 0), 0);
+var RESOURCES = [
+  [t.cpus, "cpuMillicores", (millicores) => decimal(millicores / 1e3)],
+  [t.memory, "memoryMib", mib],
+  [t.disk, "diskMib", mib]
+];
+function OwnCapacity({ capacity: { physical, bookable, allocated, closedHosts = 0, reserveHosts = 0 } }) {
+  const [cpus = "", memory = "", disk = ""] = RESOURCES.map(([, field, format]) => format(Number(physical?.[field] ?? 0)));
+  return a($, { children: [
+    RESOURCES.map(([label, field, format]) => {
+      const [part, whole] = [Number(allocated?.[field] ?? 0), Number(bookable?.[field] ?? 0)];
+      return a(Meter, { label, part, whole, caption: t.of(format(part), format(whole)) }, field);
+    }),
+    a("p", { class: "hint", children: [
+      t.physical(cpus, memory, disk),
+      " ",
+      t.bookable(closedHosts, reserveHosts)
+    ] })
+  ] });
+}
+function Capacity({ capacity, providers }) {
+  const cost = providers.reduce((total, provider) => total + Number(provider.costMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);
   return a("section", { children: [
     a("h2", { children: t.capacity }),
-    a(Meter, { label: t.cpus, part: cpu, whole: cpus, caption: t.of(decimal(cpu), decimal(cpus)) }),
-    a(Meter, { label: t.memory, part: memory, whole: totalMemory, caption: t.of(mib(memory), mib(totalMemory)) }),
-    a(Meter, { label: t.disk, part: disk, whole: disks, caption: t.of(mib(disk), mib(disks)) }),
-    ready.length < reachable.length && a("p", { class: "hint", children: t.withoutClosed(reachable.length - ready.length) }),
+    capacity && a(OwnCapacity, { capacity }),
     providers.length > 0 && a("p", { class: "rented", children: [
       a("a", { href: "/providers", children: t.rented(machines) }),
       machines > 0 && a($, { children: [
@@ -196,7 +211,7 @@ function Overview() {
   const guests = useRows(vms);
   const running = useRows(operations);
   const raised = useRows(alerts);
-  const providers = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] }).value?.providers ?? [];
+  const providers = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider", "vm"], minIntervalMs: 4e3 }).value?.providers ?? [];
   const state = useCell(freshness);
   useCell(now);
   const frozen = state === "frozen";
@@ -232,7 +247,7 @@ function Overview() {
         clusterWide && clusterInfo && a(Nodes, { cluster: clusterInfo })
       ] }),
       a("div", { children: [
-        clusterWide && hosts.complete && a(Capacity, { hosts: own, providers }),
+        clusterWide && clusterInfo && a(Capacity, { capacity: clusterInfo.capacity, providers }),
         operations.complete && a("section", { children: [
           a("h2", { children: a("a", { href: "/operations", children: t2.recent }) }),
           a("ul", { class: "lately", children: [
@@ -272,6 +287,7 @@ var PAGES = [
   { path: "/capacity", page: lazy("Capacity") },
   { path: "/backups", page: lazy("BackupsPage") },
   { path: "/backups/*", page: lazy("BackupsPage") },
+  { path: "/backups/files/*/*", page: lazy("BackupFiles") },
   { path: "/recovery", page: lazy("Recovery") },
   { path: "/recovery/*", page: lazy("Recovery") },
   { path: "/networks", page: lazy("Networks") },
@@ -294,6 +310,48 @@ var PAGES = [
   { path: "/settings/*", page: lazy("Settings") }
 ];
 
+// src/pages/invitation.tsx
+var t3 = text.invitation;
+var inAddress = () => new URLSearchParams(location.hash.slice(1)).get("invitation");
+var invitation = new Cell(inAddress());
+addEventListener("hashchange", () => inAddress() && invitation.set(inAddress()));
+function leave() {
+  sessionStorage.clear();
+  location.replace("/");
+}
+function Welcome({ accepted: { bearer = "", accessFile = "", session: session2 } }) {
+  return a($, { children: [
+    a("h1", { children: t3.welcome(session2?.credential) }),
+    a("p", { children: t3.keep }),
+    a(Command, { line: bearer, plain: true }),
+    a(FileLink, { name: `${session2?.credential}.json`, content: accessFile }),
+    a("p", { class: "hint", children: t3.fileHint }),
+    a("button", { type: "button", class: "main", onClick: leave, children: t3.open })
+  ] });
+}
+function Invitation({ secret: secret2 }) {
+  const user = useCell(session);
+  const [accepted, setAccepted] = s();
+  const [error, setError] = s();
+  const [busy, setBusy] = s(false);
+  const accept = async () => {
+    setBusy(true);
+    history.replaceState(history.state, "", location.pathname + location.search);
+    await postAndWait("/v1/session:accept", { invitation: secret2 }).then((response) => response.json()).then(setAccepted, setError);
+    setBusy(false);
+  };
+  return a("main", { class: "sign-in invitation", children: [
+    a("img", { src: "/icon.svg", alt: "", width: "36", height: "36" }),
+    accepted ? a(Welcome, { accepted }) : a($, { children: [
+      a("h1", { children: t3.title }),
+      a("p", { children: t3.what }),
+      user && a("p", { class: "hint", children: t3.replaces(user.credential) }),
+      error !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(error) }),
+      a("button", { type: "button", class: "main", disabled: busy, onClick: hadNoEffect(error) ? leave : accept, children: busy ? text.form.busy : hadNoEffect(error) ? t3.signIn : t3.accept })
+    ] })
+  ] });
+}
+
 // src/pages/sign-in.tsx
 function useIssuers() {
   const [names, setNames] = s([]);
@@ -305,7 +363,7 @@ function Providers({ names }) {
   const failure = useCell(signInError);
   const [project, setProject] = s("");
   const [busy, setBusy] = s(false);
-  const leave = async (name) => {
+  const leave2 = async (name) => {
     setBusy(true);
     await redirectToIssuer(name, project.trim()).catch((error) => {
       signInError.set(error);
@@ -316,7 +374,7 @@ function Providers({ names }) {
   return a("div", { class: "providers", children: [
     a(ErrorMessage, { error: typeof failure === "string" ? text.signIn.refused(failure) : failure }),
     asksProject && a(Field, { name: "project", label: text.signIn.project, required: true, current: project, onChange: setProject, hint: text.signIn.projectHint }),
-    names.map((name) => a("button", { type: "button", class: "main", disabled: busy, onClick: () => void leave(name), children: text.signIn.at(name) }, name)),
+    names.map((name) => a("button", { type: "button", class: "main", disabled: busy, onClick: () => void leave2(name), children: text.signIn.at(name) }, name)),
     names.length > 0 && a("p", { class: "hint", children: text.signIn.or })
   ] });
 }
@@ -362,7 +420,7 @@ function SignInAgain() {
 }
 
 // src/shell/review.tsx
-var t3 = text.review;
+var t4 = text.review;
 var SHOWN_MAX = 100;
 function Messages({ title, messages, more = 0, class: style }) {
   if (!messages.length) return null;
@@ -372,18 +430,18 @@ function Messages({ title, messages, more = 0, class: style }) {
       formatMessage(message),
       "."
     ] }, message)),
-    omitted > 0 && a("li", { children: t3.more(omitted) })
+    omitted > 0 && a("li", { children: t4.more(omitted) })
   ] });
 }
 function Ask({ question: { losses, moreLosses, warnings, answer } }) {
   const isLossy = losses.length > 0;
-  return a(Dialog, { alert: true, title: isLossy ? t3.lossTitle : t3.warningTitle, onClose: () => answer(false), children: [
-    a("p", { children: t3.nothingYet }),
-    a(Messages, { title: t3.losses, messages: losses, more: moreLosses, class: "losses" }),
-    a(Messages, { title: t3.warnings, messages: warnings, class: "warnings" }),
+  return a(Dialog, { alert: true, title: isLossy ? t4.lossTitle : t4.warningTitle, onClose: () => answer(false), children: [
+    a("p", { children: t4.nothingYet }),
+    a(Messages, { title: t4.losses, messages: losses, more: moreLosses, class: "losses" }),
+    a(Messages, { title: t4.warnings, messages: warnings, class: "warnings" }),
     a("div", { class: "buttons", children: [
-      a("button", { type: "button", autofocus: isLossy, onClick: () => answer(false), children: t3.back }),
-      a("button", { type: "button", class: isLossy ? "danger" : "main", autofocus: !isLossy, onClick: () => answer(true), children: isLossy ? t3.accept : t3.proceed })
+      a("button", { type: "button", autofocus: isLossy, onClick: () => answer(false), children: t4.back }),
+      a("button", { type: "button", class: isLossy ? "danger" : "main", autofocus: !isLossy, onClick: () => answer(true), children: isLossy ? t4.accept : t4.proceed })
     ] })
   ] });
 }
@@ -396,6 +454,8 @@ function Review() {
 function SignInGate({ children }) {
   const user = useCell(session);
   const expired = useCell(sessionEnded);
+  const secret2 = useCell(invitation);
+  if (secret2) return a(Invitation, { secret: secret2 }, secret2);
   if (user === void 0) return a("p", { class: "connecting", children: text.footer.connecting });
   if (user === null) return a(SignIn, {});
   return a($, { children: [

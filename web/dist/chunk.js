@@ -577,6 +577,17 @@ var common = {
     granted: "Your credential is limited to VMs, and to some actions on them.",
     only: (actions2) => `only ${actions2.replaceAll(",", ", ")}`
   },
+  invitation: {
+    title: "You are invited to NovaCron",
+    what: "Accept to sign in and to get your credential. The link works only once.",
+    replaces: (credential = "") => `This browser is signed in as ${credential}. It is then signed in with the new credential.`,
+    accept: "Accept invitation",
+    signIn: "Go to the sign-in",
+    welcome: (name = "") => `Welcome, ${name}`,
+    keep: "You are signed in. Keep this credential, for example in a password manager: you need it for the next sign-in, and it is not shown again.",
+    fileHint: "For the CLI: “novacron context add NAME FILE”. The file signs you in here too.",
+    open: "Open the dashboard"
+  },
   signIn: {
     title: "Sign in to NovaCron",
     credential: "Credential",
@@ -703,13 +714,14 @@ var common = {
 };
 
 // src/text/actions.ts
-var verbs = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
+var verbs = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", suspend: "Suspend", migrate: "Migrate", delete: "Delete" };
 var effects = {
-  start: "The guest boots.",
+  start: "The guest boots, or continues if it is suspended.",
   resume: "The guest continues where it was paused.",
   stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
   reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
   pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
+  suspend: "The guest's memory is saved to its storage, and the guest ends. Start continues it where it was, even after a reboot of its host.",
   migrate: "The guest keeps running while it is copied, with a short pause at the end.",
   delete: "The guest ends, and all its disks are deleted. This cannot be undone."
 };
@@ -893,6 +905,7 @@ var actions = {
 
 // src/text/overview.ts
 var abbreviate = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
+var hosts = (count2) => count2 === 1 ? "1 host" : `${n2(count2)} hosts`;
 var overview = {
   overview: {
     loading: "Looking…",
@@ -911,11 +924,15 @@ var overview = {
     ].filter(Boolean).join(" · "),
     handled: (count2) => count2 === 1 ? "1 more alert is acknowledged or silenced" : `${n2(count2)} more alerts are acknowledged or silenced`,
     vms,
-    hosts: (count2) => count2 === 1 ? "1 host" : `${n2(count2)} hosts`,
+    hosts,
     hostTitle: (name, count2, load2) => `${name}: ${vms(count2)}, ${load2} allocated`,
     nodes: (count2) => count2 === 1 ? "1 node" : `${n2(count2)} nodes`,
-    capacity: "Allocated",
-    withoutClosed: (count2) => `Without ${count2 === 1 ? "1 host that is" : `${n2(count2)} hosts that are`} cordoned or drained.`,
+    capacity: "Allocated of bookable",
+    physical: (cpus, memory, disk) => `The hosts have ${cpus} CPUs, ${memory} of memory and ${disk} of disk.`,
+    bookable: (closed, reserved) => {
+      const without = [reserved && `a failover reserve of ${hosts(reserved)}`, closed && `the free capacity of ${hosts(closed)} that ${closed === 1 ? "takes" : "take"} no new VMs`].filter(Boolean);
+      return `Bookable is what VMs can get, with overcommit${without.length ? `, and without ${without.join(" and ")}` : ""}.`;
+    },
     cpus: "CPUs",
     memory: "Memory",
     disk: "Disk",
@@ -946,8 +963,8 @@ var overview = {
     why: "Show why",
     noReason: "No reason is known.",
     node: (name) => `Node ${name} is unreachable`,
-    nodeAdvice: (hosts2, guests, last) => [
-      hosts2 ? `${hosts2 === 1 ? "Its host is" : `Its ${hosts2} hosts are`} lost${guests ? `; the state of ${vms(guests)} is unknown` : ", without VMs"}.` : "Its hosts still hold their leases.",
+    nodeAdvice: (hosts3, guests, last) => [
+      hosts3 ? `${hosts3 === 1 ? "Its host is" : `Its ${hosts3} hosts are`} lost${guests ? `; the state of ${vms(guests)} is unknown` : ", without VMs"}.` : "Its hosts still hold their leases.",
       "Check the machine and its network.",
       last ? "If one more node fails, nothing can be changed." : ""
     ].join(" "),
@@ -1023,6 +1040,9 @@ var vmTexts = {
     missing: (project) => `There is no such VM in the project ${project}.`,
     startNeeded: "A change waits for the next start. It applies when the VM starts.",
     sizeHint: "A guest with room gets more at once. Otherwise it takes effect at the next start.",
+    after: "after",
+    startsAfter: (delay) => `${delay} after`,
+    onlyFailovers: ", only in failovers and at the start of the cluster",
     restartNeeded: "A change waits for the next start. Reboot the VM to apply it.",
     change: "Change",
     changeTitle: (name) => `Change ${name}`,
@@ -1049,6 +1069,7 @@ var vmTexts = {
     choose: "Choose…",
     any: "Any",
     more: "More hardware, labels and lifetime",
+    order: "Start order",
     failing: "When something fails",
     where: "Where it may run",
     rent: "Rent a machine if the hosts are full",
@@ -1074,6 +1095,10 @@ var vmTexts = {
       diskIops: "IOPS, at most",
       diskBandwidth: "MiB/s, at most",
       diskLimitsHint: "Both limits count all disks and volumes of a VM together.",
+      startAfter: "Start after",
+      startAfterHint: "VMs of its project, with spaces between them. It does not wait for one that is stopped.",
+      startDelay: "Start delay",
+      startDelayHint: "How long they must have run. With 0s only failovers and the start of the cluster keep the order.",
       rootDiskHint: "as the image",
       sshKeys: "SSH keys",
       sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
@@ -1293,12 +1318,25 @@ async function post(path, body, signal) {
 async function postAndWait(path, body) {
   const response = await fetchOnce("POST", path, body, void 0, SLOW_TIMEOUT_MS).catch(() => void 0);
   if (!response?.ok) throw response ? await toApiError(response) : new ApiError(0, "");
+  return response;
 }
 var stream = (path, signal) => withoutSecrets(path, async (full) => {
   const response = await fetch(full, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
   if (!response.ok || !response.body) throw await toApiError(response);
   return response.body;
 });
+async function* messages(body) {
+  const reader = body.getReader();
+  const decoder = new TextDecoder();
+  let rest = "";
+  for (; ; ) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5));
+  }
+}
 async function send(method, path, body, signal) {
   for (let attempt = 0; ; attempt++) {
     const response = await (method === "GET" ? read(path, signal) : fetchOnce(method, path, body, signal)).catch((error) => {
@@ -1744,18 +1782,6 @@ async function follow(onMessage) {
     end.abort();
   }
 }
-async function* messages(body) {
-  const reader = body.getReader();
-  const decoder = new TextDecoder();
-  let rest = "";
-  for (; ; ) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5));
-  }
-}
 function untilVisible() {
   if (!document.hidden) return Promise.resolve();
   return new Promise((wake2) => {
@@ -1772,7 +1798,7 @@ function untilVisible() {
 var alertId = (alert) => alert.id ?? "";
 var vms2 = new Rows((vm) => vm.id ?? "");
 var hostId = (host) => host.id ?? "";
-var hosts = new Rows(hostId);
+var hosts2 = new Rows(hostId);
 var operations = new Rows((operation) => operation.id ?? "");
 var alerts = new Rows(alertId);
 var VMS_MAX = 2e4;
@@ -1781,7 +1807,7 @@ var ENDED_MAX = 1e3;
 var RETRY_DELAY_MS = 2e3;
 var named = { of: [], byName: /* @__PURE__ */ new Map() };
 function hostNamed(name = "") {
-  const all = hosts.list();
+  const all = hosts2.list();
   if (named.of !== all) named = { of: all, byName: new Map(all.map((host) => [host.name ?? "", host])) };
   return named.byName.get(name);
 }
@@ -1817,7 +1843,7 @@ async function listAll() {
   const currency = project ? get(`/v1/projects/${project}`).then(({ budget }) => budget?.currency) : clusterWide ? get("/v1/currency").then(({ code }) => code) : void 0;
   void currency?.then(setPriceCurrency, () => void 0);
   const revisions = await Promise.all([
-    clusterWide ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
+    clusterWide ? list(hosts2, "/v1/hosts", "hosts") : hosts2.finish(false),
     list(alerts, "/v1/alerts", "alerts"),
     list(operations, "/v1/operations", "operations", open),
     list(operations, "/v1/operations", "operations", "page.filter=status%3Dstuck"),
@@ -1861,12 +1887,12 @@ function store(change2) {
   else if (change2.alert) alerts.put([change2.alert]);
   else if (change2.operation) storeOperation(change2.operation);
   else if (change2.deleted && change2.kind === "vm") vms2.remove(id);
-  else if (change2.deleted && change2.kind === "host") hosts.remove(id);
+  else if (change2.deleted && change2.kind === "host") hosts2.remove(id);
   else if (change2.deleted && change2.kind === "alert") alerts.remove(id);
 }
 function storeHost(host) {
-  const before = hosts.get(host.id ?? "")?.status;
-  hosts.put([host]);
+  const before = hosts2.get(host.id ?? "")?.status;
+  hosts2.put([host]);
   if (before === void 0 || before === host.status) return;
   const filter = encodeURIComponent(`host=${host.name}`);
   void list(vms2, "/v1/projects/-/vms", "vms", `page.filter=${filter}`, VMS_MAX).catch(() => void 0);
@@ -1875,7 +1901,7 @@ var outdated = false;
 var ALLOCATION_POLL_MS = 5e3;
 var POLL_MS_PER_HOST = 50;
 function useHostsWithAllocation() {
-  const all = useRows(hosts);
+  const all = useRows(hosts2);
   const interval = Math.max(ALLOCATION_POLL_MS, all.length * POLL_MS_PER_HOST);
   y2(() => {
     void refreshAllocations();
@@ -1889,7 +1915,7 @@ async function refreshAllocations() {
   outdated = false;
   const now2 = new Rows(hostId);
   await list(now2, "/v1/hosts", "hosts").catch(() => outdated = true);
-  hosts.put(now2.list().filter((host) => host.etag === hosts.get(hostId(host))?.etag));
+  hosts2.put(now2.list().filter((host) => host.etag === hosts2.get(hostId(host))?.etag));
 }
 function storeOperation(operation) {
   operations.put([operation]);
@@ -2264,7 +2290,9 @@ function hostState(host) {
 
 // src/ui/command.tsx
 var COMMANDS_MAX = 5;
-var shellQuote = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+var CONTROLS2 = /[\0-\x08\x0b-\x1f\x7f]/g;
+var escapeControl = (control) => `'$'\\x${control.charCodeAt(0).toString(16).padStart(2, "0")}''`;
+var shellQuote = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`).replace(CONTROLS2, escapeControl)}'`;
 function novacron(verb, names = [], options = {}) {
   const parts = ["novacron", verb, ...names.map(shellQuote)];
   for (const [option, value] of Object.entries(options)) {
@@ -2400,6 +2428,8 @@ var API_STATES = {
   expired: ["still", "cross"]
 };
 var OTHER_STATES = {
+  suspended: ["still", "moon"],
+  memory: ["still", "moon"],
   underway: ["busy", "half"],
   emptying: ["busy", "half"],
   waking: ["busy", "half"],
@@ -2440,6 +2470,7 @@ var SHAPES = {
   lock: a3("path", { d: "M2.5 5.5h7v5h-7zM4 5.5V4a2 2 0 0 1 4 0v1.5" })
 };
 var appearance = (state) => API_STATES[state] ?? OTHER_STATES[state] ?? ["still", "ring"];
+var vmState = ({ phase, suspended }) => suspended && phase === "stopped" ? "suspended" : phase;
 function StateIcon({ state }) {
   const [tone, shape] = appearance(state);
   return a3("svg", { class: `sign ${tone}`, viewBox: "0 0 12 12", "aria-hidden": "true", children: SHAPES[shape] });
@@ -2496,15 +2527,6 @@ function groupBy(rows, by) {
   return groups;
 }
 
-// src/pages/cost/use-costs.ts
-var REFRESH = { kinds: ["vm", "project", "provider", "region", "host price", "power price"], minIntervalMs: 3e3, pollMs: 6e4 };
-function useCosts(query, showsError = false) {
-  const fetched = useFetch(query && `/v1/costs?${new URLSearchParams(query)}`, { ...REFRESH, showsError });
-  if (fetched.value) setPriceCurrency(fetched.value.currency);
-  return fetched;
-}
-var monthName = (month) => (/* @__PURE__ */ new Date(`${month}-01`)).toLocaleDateString(void 0, { month: "long", timeZone: "UTC" });
-
 // src/ui/meter.tsx
 function Meter({ label, part, whole, caption }) {
   const share2 = whole > 0 ? Math.min(1, part / whole) : 0;
@@ -2515,6 +2537,15 @@ function Meter({ label, part, whole, caption }) {
   ] });
 }
 var Bar = ({ share: share2, neutral }) => a3("span", { class: `bar ${neutral ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
+
+// src/pages/cost/use-costs.ts
+var REFRESH = { kinds: ["vm", "project", "provider", "region", "host price", "power price"], minIntervalMs: 3e3, pollMs: 6e4 };
+function useCosts(query, showsError = false) {
+  const fetched = useFetch(query && `/v1/costs?${new URLSearchParams(query)}`, { ...REFRESH, showsError });
+  if (fetched.value) setPriceCurrency(fetched.value.currency);
+  return fetched;
+}
+var monthName = (month) => (/* @__PURE__ */ new Date(`${month}-01`)).toLocaleDateString(void 0, { month: "long", timeZone: "UTC" });
 
 // src/pages/alerts/state.ts
 var needsAttention = (alert) => alert.state === "firing" && !alert.acknowledgedBy && !alert.silence;
@@ -2607,11 +2638,11 @@ function problems(state) {
 }
 var nameOf = (project = "", vm = "") => `${project}/${vm}`;
 var rank = ({ level }) => level === "critical" ? 0 : 1;
-function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
+function nodeProblems({ cluster: cluster2, hosts: hosts3, vms: vms3 }) {
   const unreachable2 = unreachableNodes(cluster2);
   const noTolerance = cluster2?.fromLeader && !cluster2.losable && (cluster2.nodes?.length ?? 0) >= 3;
   const found = unreachable2.map((node) => {
-    const own = hosts2.filter((host) => host.node === node.name && host.status === "lost");
+    const own = hosts3.filter((host) => host.node === node.name && host.status === "lost");
     const only = own.length === 1 ? own[0] : void 0;
     return {
       id: `node ${node.name}`,
@@ -2626,13 +2657,13 @@ function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
   else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t6.quorum, advice: t6.quorumAdvice, link: list2("/settings/nodes") });
   return found;
 }
-var countVmsOn = (vms3, hosts2) => {
-  const names = new Set(hosts2.map(({ name }) => name));
+var countVmsOn = (vms3, hosts3) => {
+  const names = new Set(hosts3.map(({ name }) => name));
   return vms3.filter(({ host }) => names.has(host)).length;
 };
-function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
+function hostProblems({ cluster: cluster2, hosts: hosts3, vms: vms3 }) {
   const unreachable2 = new Set(unreachableNodes(cluster2).map(({ name }) => name));
-  const lost = hosts2.filter(({ status, node, driver }) => status === "lost" && !unreachable2.has(node) && driver);
+  const lost = hosts3.filter(({ status, node, driver }) => status === "lost" && !unreachable2.has(node) && driver);
   return lost.map((host) => {
     const guests = countVmsOn(vms3, [host]);
     return {
@@ -2705,11 +2736,11 @@ var NODE_RULES = ["audit-receiver-failing", "task-failing"];
 var STANDBY_RULES = ["standby-overdue", "rehearsal-failed"];
 var BACKUP_STATES = { "backup-overdue": "missing", "boot-test-failed": "failed_test" };
 var BROKEN = ["pending", "failed", "unknown"];
-function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers, backups, standbys }, broken) {
+function isCovered({ of, name, project, rule = "" }, { hosts: hosts3, cluster: cluster2, providers, backups, standbys }, broken) {
   if (STANDBY_RULES.includes(rule)) return standbyProblems(standbys?.filter((standby) => standby.project === project)).length > 0;
   switch (of) {
     case "host":
-      return hosts2.some((host) => host.name === name && host.status === "lost");
+      return hosts3.some((host) => host.name === name && host.status === "lost");
     case "vm":
       return broken.has(nameOf(project, name)) || Number(backups?.counts?.[BACKUP_STATES[rule] ?? ""]) > 0;
     case "node":
@@ -2754,11 +2785,11 @@ function useProblems() {
   const clusterWide = seesCluster();
   const clusterInfo = useCell(cluster);
   const state = useCell(freshness);
-  const rows = { hosts: useRows(hosts), vms: useRows(vms2), operations: useRows(operations), alerts: useRows(alerts) };
+  const rows = { hosts: useRows(hosts2), vms: useRows(vms2), operations: useRows(operations), alerts: useRows(alerts) };
   const fetched = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] });
   const { isLoaded, ...findings } = useFindings(clusterWide);
   if (state === "frozen") return { ready: true, problems: majorityProblems(clusterInfo, unreachableSince(clusterInfo?.nodes)) };
-  const ready = state === "current" && isLoaded && vms2.complete && alerts.complete && operations.complete && hosts.complete;
+  const ready = state === "current" && isLoaded && vms2.complete && alerts.complete && operations.complete && hosts2.complete;
   return { ready, problems: ready ? problems({ ...rows, ...findings, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
 }
 
@@ -2810,6 +2841,15 @@ function CurrentUser() {
   ] });
 }
 
+// src/ui/secret.tsx
+var FileLink = ({ name, content }) => a3("div", { class: "file", children: a3("a", { class: "button", download: name, href: `data:application/json,${encodeURIComponent(content)}`, children: text.form.download(name) }) });
+var Secret = ({ title, hint, secret, command, file }) => a3(Dialog, { title, onClose: closeDialog, children: [
+  a3("p", { children: hint }),
+  a3(Command, { line: secret, plain: !command }),
+  file && a3(FileLink, { ...file }),
+  a3("div", { class: "buttons", children: a3("button", { type: "button", class: "main", onClick: closeDialog, children: text.form.kept }) })
+] });
+
 export {
   r,
   $,
@@ -2830,8 +2870,10 @@ export {
   counted,
   text,
   ApiError,
+  renewal,
   Declined,
   questions,
+  UI_HEADER,
   getWithSecrets,
   get,
   dryRun,
@@ -2842,7 +2884,9 @@ export {
   post,
   postAndWait,
   stream,
+  messages,
   send,
+  toApiError,
   session,
   sessionEnded,
   codeRejected,
@@ -2881,7 +2925,7 @@ export {
   useRows,
   alertId,
   vms2,
-  hosts,
+  hosts2 as hosts,
   operations,
   alerts,
   VMS_MAX,
@@ -2950,6 +2994,7 @@ export {
   firstLine,
   HostName,
   appearance,
+  vmState,
   StateIcon,
   State,
   operationState,
@@ -2963,11 +3008,13 @@ export {
   OperationLine,
   OperationState,
   groupBy,
+  Meter,
+  Bar,
+  FileLink,
+  Secret,
   REFRESH,
   useCosts,
   monthName,
-  Meter,
-  Bar,
   alertState,
   SOON_DAYS,
   firstFull,

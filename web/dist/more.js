@@ -20,10 +20,12 @@ import {
   Progress,
   REFRESH,
   SOON_DAYS,
+  Secret,
   State,
   StateIcon,
   Subject,
   Time,
+  UI_HEADER,
   VMS_MAX,
   _,
   a,
@@ -79,6 +81,7 @@ import {
   listed,
   may,
   maySteer,
+  messages,
   mib,
   money,
   monthName,
@@ -105,6 +108,7 @@ import {
   postAndWait,
   r,
   removeNotice,
+  renewal,
   replacePath,
   review,
   roundMoney,
@@ -123,6 +127,7 @@ import {
   sizeInput,
   stream,
   text,
+  toApiError,
   toMib,
   toMs,
   unitPrice,
@@ -137,6 +142,7 @@ import {
   useRows,
   useSources,
   vmNamed,
+  vmState,
   vms,
   vms2,
   y
@@ -708,7 +714,7 @@ var costTexts = {
   decisions: {
     label: "What needs a decision",
     exceeded: (name2) => `The budget of ${name2} is exceeded`,
-    taken: (name2, share3) => `${share3} of the budget of ${name2} is committed`,
+    committedShare: (name2, share3) => `${share3} of the budget of ${name2} is committed`,
     use: (taken2, budget2, day2) => `${taken2} of ${budget2} are spent or reserved for rented machines until ${day2}.`,
     useNext: (taken2, budget2) => `The rented machines would take ${taken2} of ${budget2} next month.`,
     nearly: "A VM whose machine does not fit into the rest waits. Nothing that runs is stopped.",
@@ -725,7 +731,7 @@ var costTexts = {
     budget: "Budget",
     none: "no budget",
     spent: "Spent",
-    taken: "Committed",
+    committed: "Committed",
     next: "Next month",
     share: "Of the budget",
     bar: (spent2, taken2, budget2) => `${spent2} spent and ${taken2} committed of ${budget2}`,
@@ -852,6 +858,8 @@ var disks = {
     undeleteEffect: "It comes back with its data, and is attached to no VM.",
     purgeEffect: (size4) => `Its data of ${size4} are removed now. This cannot be undone.`,
     attached: "Detach it first",
+    showSnapshot: "Show its snapshot",
+    memoryOf: (snapshot) => `Memory of ${snapshot}`,
     readOnly: "read-only"
   },
   snapshots: {
@@ -863,6 +871,19 @@ var disks = {
     takeEffect: "All disks are kept as they are now. The guest keeps running.",
     mustFreeze: "Fail if the guest cannot freeze its file systems",
     mustFreezeHint: "Otherwise the snapshot is only crash-consistent.",
+    withMemory: "Include memory",
+    withMemoryHint: "A rollback then continues the guest instead of booting it. The guest pauses briefly, and its memory counts about twice in the disk quota.",
+    memory: "Memory",
+    hasMemory: "included",
+    unusableMemory: "not usable",
+    memoryProblem: (snapshot = "", problem) => `The memory of ${snapshot} cannot be used now. ${problem}`,
+    forSuspend: "suspend",
+    untilStart: "until it runs again",
+    discardMemory: "Boot instead, without the memory",
+    discardMemoryHint: "The snapshot keeps its memory.",
+    continues: "The guest continues from that moment, without a boot, even if it is stopped now. Its network connections are probably broken.",
+    cannotContinue: "The guest cannot continue from that moment now.",
+    boots: "A running guest is powered off, and boots from these disks. A stopped one stays stopped.",
     frozen: "File systems",
     isFrozen: "frozen",
     notFrozen: "crash-consistent",
@@ -877,7 +898,7 @@ var disks = {
     rollBackTitle: (vm, name2) => `Roll ${vm} back to ${name2}?`,
     rollBackSkips: (volume, reason2) => `Volume ${volume} is not rolled back: ${reason2}.`,
     changed: "The snapshot has changed since you chose it. Close this dialog, and choose it again.",
-    rollBackEffect: "Its disks return to that moment. A running guest is powered off and started again. What the disks have now is kept as a snapshot for a day.",
+    rollBackEffect: "Its disks return to that moment. What the disks have now is kept as a snapshot for a day.",
     deleteTitle: (name2) => `Delete the snapshot ${name2}?`,
     deleteEffect: "The VM keeps its data. It can no longer return to that moment."
   }
@@ -902,6 +923,44 @@ var everywhere = {
   signedOut: "This browser is not signed in",
   disconnected: "The command that serves this page does not answer",
   again: "Run the command again, and open the address that it prints."
+};
+
+// src/text/files.ts
+var files = {
+  browse: "Browse files",
+  title: (vm) => `Files of ${vm}`,
+  backupOf: (time) => `Backup of ${time}`,
+  missing: "There is no such backup.",
+  list: "Files",
+  path: "Path",
+  root: "Top",
+  size: "Size",
+  modified: "Modified",
+  mode: "Mode",
+  owner: "Owner",
+  opening: "Opening the backup…",
+  openingHint: "A host reads its disks. The first request can take a minute.",
+  reading: "Reading…",
+  empty: "This directory is empty.",
+  more: (count2) => `${n(count2)} more entries are not listed. The download of this directory has them all.`,
+  incomplete: "The listing is incomplete: the response has ended early. The command below may show why.",
+  unreadableName: "Its name is not UTF-8. The download of this directory has it.",
+  filesystems: "File systems",
+  filesystem: "File system",
+  filesystemHint: "If the backup has no single operating system, name one of its file systems.",
+  open: "Open",
+  mountedAt: (path15) => `at ${path15}`,
+  notMounted: "not mounted",
+  guestTree: "All, as the guest mounts them",
+  download: "Download",
+  downloadDirectory: "Download this directory",
+  downloading: (name2) => `Download ${name2}`,
+  broken: "it is incomplete, so nothing was saved",
+  brokenHint: "This command copies it too, or says why it cannot:",
+  tooLarge: "too large for the browser",
+  tooLargeTitle: (name2) => `${name2} is too large for the browser`,
+  tooLargeHint: (limit) => `The dashboard keeps a download in memory, and so stops at ${limit}. This command copies it at any size:`,
+  showCommand: "Show command"
 };
 
 // src/text/find.ts
@@ -1647,6 +1706,43 @@ var verbTexts = {
     forgotten: "Its user data can no longer be read. Create a new VM instead.",
     againEffect: "It gets its last configuration, and new disks from the image. To get its old disks back, look under Deleted VMs."
   },
+  suspension: {
+    suspended: "Its memory is saved: Start continues the guest where it was. Until then its disks and hardware cannot change.",
+    notSuspended: "it is not suspended",
+    discard: "Discard memory",
+    discarding: (vm) => `Discard the memory of ${vm}`,
+    discardEffect: "The next start is a boot, as after a power failure. Data that the guest has not written to disk is lost."
+  },
+  projectMove: {
+    verb: "Move to project",
+    title: (vm) => `Move ${vm} to another project`,
+    effect: "Its volumes and snapshots go with it, and nothing is copied. Its backups stay here. It loses its start order and this project's firewalls and policies, and may get new addresses.",
+    notStopped: "stop it first",
+    noProject: "There is no other project yet.",
+    project: "New project",
+    name: "Name there",
+    network: "Network there",
+    networkHint: "For all its NICs that are not on a bridge.",
+    sameNetworks: "The networks with the same names",
+    moved: (project2 = "") => `moved to project ${project2}`
+  },
+  templates: {
+    verb: "Make template",
+    title: (vm) => `Make a template from ${vm}`,
+    effect: (project2) => `Its root disk is copied to an image of project ${project2}, from which you can create VMs. The VM stays as it is.`,
+    prepare: "Run “cloud-init clean --machine-id” in the guest and stop it first, so that new VMs get their own identities.",
+    prepareWindows: "Run Sysprep in the guest and stop it first, so that new VMs get their own identities.",
+    notStopped: (vm) => `${vm} is not shut down. The copy may then be like a disk after a power failure.`,
+    unencrypted: "The VM's disks are encrypted, but the image is not.",
+    name: "Name of the image",
+    task: (image) => `Template ${image}`,
+    snapshot: "Taking a snapshot…",
+    copied: (done, all) => `${done} of ${all} copied`,
+    continues: "The cluster continues if you close this dialog or the page.",
+    broken: "The copy has failed, or the connection was lost. If the image does not appear under Images, try again.",
+    ready: (image) => `The image ${image} is ready.`,
+    create: "Create VM from it"
+  },
   maintenance: {
     verb: "Maintain",
     all: "Maintain all",
@@ -1797,6 +1893,13 @@ var own = {
     never: "never",
     created: (name2) => `The credential ${name2}`,
     createdHint: (address2) => `Copy it now: the cluster keeps only a hash and cannot show it again. Its user signs in at ${address2} with it, or runs “novacron context add NAME FILE” with the file.`,
+    invite: "Invite by link",
+    inviteHint: "You get a link instead of the secret. Only its user sees the secret.",
+    invitation: (name2) => `The invitation for ${name2}`,
+    invitationHint: "Copy the link now: it is not shown again. It works once, within 7 days, and signs in whoever opens it first. If its user finds it used, revoke the credential.",
+    invited: "invited",
+    invitationExpired: "not accepted",
+    invitedUntil: "Invitation ends",
     own: "Your credential",
     revoke: "Revoke",
     revokeTitle: (name2) => `Revoke ${name2}?`,
@@ -1821,8 +1924,10 @@ var own = {
     cost: "Cost now",
     hourly: "An hour",
     month: "A month",
-    most: "At most",
-    total: (hour2, month) => `${hour2} now, about ${month} a month`,
+    machinePrices: "Price",
+    priceOfLimit: "Machine prices, of limit",
+    limitHint: "The price limit counts only the machines, without their disks and addresses.",
+    total: (hour2, month) => `${hour2} now with disks and addresses, about ${month} a month`,
     key: { missing: "Credentials of clouds are stored encrypted, and there is no key yet.", locked: "The secrets are locked since the cluster was restored." },
     keyLink: "Go to Secrets",
     add: "Add provider",
@@ -1937,7 +2042,7 @@ var own = {
     recoveryHint: "Keep it outside of the cluster: without it, the secrets in a backup cannot be used. It is not shown again."
   }
 };
-var text2 = { ...text, ...own, everywhere, receivers, recovery, ...adminTexts, ...adviceTexts, ...cloudMigrationTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...hardwareTexts, ...historyTexts, ...networkTexts, ...verbTexts };
+var text2 = { ...text, ...own, everywhere, files, receivers, recovery, ...adminTexts, ...adviceTexts, ...cloudMigrationTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...hardwareTexts, ...historyTexts, ...networkTexts, ...verbTexts };
 
 // src/ui/menu.tsx
 function below(element) {
@@ -2376,7 +2481,8 @@ var KINDS = {
       { "path": "project", "type": "text", "change": "NEVER", "read": "project", "refers": "project" },
       { "path": "vm", "type": "text", "change": "NEVER", "read": "vm", "required": true, "refers": "vm" },
       { "path": "name", "type": "text", "change": "NEVER", "read": "name", "required": true },
-      { "path": "mustFreeze", "type": "bool", "change": "NEVER", "create": "mustFreeze" }
+      { "path": "mustFreeze", "type": "bool", "change": "NEVER", "create": "mustFreeze" },
+      { "path": "withMemory", "type": "bool", "change": "NEVER", "create": "withMemory" }
     ]
   },
   "standby": {
@@ -2498,6 +2604,7 @@ var KINDS = {
       { "path": "devices", "type": "number", "label": "map", "change": "LIVE", "read": "spec.devices", "create": "spec.devices", "update": "spec.devices" },
       { "path": "diskLimits.iops", "type": "number", "change": "LIVE", "read": "spec.diskLimits.iops", "create": "spec.diskLimits.iops", "update": "spec.diskLimits.iops" },
       { "path": "diskLimits.bandwidthMibPerSecond", "type": "number", "change": "LIVE", "read": "spec.diskLimits.bandwidthMibPerSecond", "create": "spec.diskLimits.bandwidthMibPerSecond", "update": "spec.diskLimits.bandwidthMibPerSecond" },
+      { "path": "startDelaySeconds", "type": "number", "label": "optional", "change": "LIVE", "read": "spec.startDelaySeconds", "create": "spec.startDelaySeconds", "update": "spec.startDelaySeconds", "default": 0 },
       { "path": "from.vm", "type": "text", "change": "NEVER", "create": "from.vm", "within": "from", "required": true },
       { "path": "from.snapshot", "type": "text", "change": "NEVER", "create": "from.snapshot", "within": "from", "required": true }
     ]
@@ -2565,6 +2672,7 @@ var KINDS = {
       { "path": "template.devices", "type": "number", "label": "map", "change": "LIVE", "read": "spec.template.devices", "create": "spec.template.devices", "update": "spec.template.devices" },
       { "path": "template.diskLimits.iops", "type": "number", "change": "LIVE", "read": "spec.template.diskLimits.iops", "create": "spec.template.diskLimits.iops", "update": "spec.template.diskLimits.iops" },
       { "path": "template.diskLimits.bandwidthMibPerSecond", "type": "number", "change": "LIVE", "read": "spec.template.diskLimits.bandwidthMibPerSecond", "create": "spec.template.diskLimits.bandwidthMibPerSecond", "update": "spec.template.diskLimits.bandwidthMibPerSecond" },
+      { "path": "template.startDelaySeconds", "type": "number", "label": "optional", "change": "LIVE", "read": "spec.template.startDelaySeconds", "create": "spec.template.startDelaySeconds", "update": "spec.template.startDelaySeconds", "default": 0 },
       { "path": "min", "type": "number", "change": "LIVE", "read": "spec.min", "create": "spec.min", "update": "spec.min" },
       { "path": "max", "type": "number", "change": "LIVE", "read": "spec.max", "create": "spec.max", "update": "spec.max", "required": true },
       { "path": "target", "type": "text", "change": "LIVE", "read": "spec.target", "create": "spec.target", "update": "spec.target" },
@@ -2596,7 +2704,7 @@ var KINDS = {
 };
 var SIGNALS = {
   "advice-undone": { "of": "project", "value": "number of changes that were undone since the project's policy was set; only for projects that apply advice" },
-  "budget-used-percent": { "of": "project or provider", "value": "how much of the monthly budget is taken, in percent, in this month or the next, whichever is higher; only with a budget" },
+  "budget-used-percent": { "of": "project or provider", "value": "how much of the monthly budget is committed, in percent, in this month or the next, whichever is higher; only with a budget" },
   "canary-failures": { "of": "host", "value": "number of consecutive canaries that have failed on the host" },
   "certificate-days": { "of": "node", "value": "days until the node's certificate, one in its cluster.toml or the CA expires, whichever is first" },
   "clock-skew-ms": { "of": "node", "value": "how far the node's clock differs from the leader's, in milliseconds" },
@@ -2687,6 +2795,7 @@ var diskLimits = {
 };
 var VM = [
   ["", { image: [vmFields.image], vcpus: [vmFields.vcpus], memoryMib: [vmFields.memory], rootDiskMib: [vmFields.rootDisk, void 0, { placeholder: vmFields.rootDiskHint }], until: [vmFields.until, vmFields.untilHint] }],
+  [create.order, { failoverAfter: [vmFields.startAfter, vmFields.startAfterHint], startDelaySeconds: [vmFields.startDelay] }],
   [
     create.more,
     {
@@ -2724,8 +2833,7 @@ var VM = [
     {
       failover: [vmFields.failover, void 0, { options: create.failovers }],
       runPolicy: [vmFields.runPolicy, void 0, { options: create.runPolicies }],
-      failoverPriority: [vmFields.priority, vmFields.priorityHint],
-      failoverAfter: ["Fail over after", "VMs of its project, with spaces between them."]
+      failoverPriority: [vmFields.priority, vmFields.priorityHint]
     }
   ],
   [
@@ -3206,6 +3314,71 @@ function toNics(typed) {
 }
 var newNics = ({ network, address: address2, nics }) => [...network ? [{ network, address: address2?.trim() || void 0 }] : [], ...toNics(nics)];
 
+// src/edit/codec.ts
+var TEXT = { show: String, parse: (typed) => typed.trim() };
+var SECRET = { field: { kind: "secret" }, show: String, parse: String };
+var SWITCH = { field: { kind: "check" }, show: (isOn) => isOn ? "true" : "", parse: () => true };
+var COUNT = { field: { kind: "number", format: [/^-?\d{1,15}$/, text2.groupFields.noCount] }, show: String, parse: Number };
+var SIZE = { field: { kind: "size" }, show: sizeInput, parse: toMib };
+var MONEY = { field: moneyField(), show: (micros2) => moneyInput(String(micros2)), parse: toMicros };
+var WORDS = { show: (items) => items.join(" "), parse: words };
+var LABELS = { field: { kind: "pairs", format: PAIRS }, show: toLines, parse: fromLines };
+var COUNTS = { field: { kind: "area", format: [NUMBER_PAIRS, text2.form.noCounts] }, show: toLines, parse: fromNumberPairs };
+var FILE = { ...SECRET, field: { kind: "file" } };
+var LINES = {
+  field: { kind: "area" },
+  show: (items) => items.join("\n"),
+  parse: (typed) => typed.split("\n").map((line) => line.trim()).filter(Boolean)
+};
+var BYTES = {
+  field: { kind: "file" },
+  show: () => "",
+  parse: (typed) => btoa(Array.from(new TextEncoder().encode(typed), (byte) => String.fromCharCode(byte)).join(""))
+};
+var duration = (unitMs, format2) => ({
+  field: { kind: "duration", format: format2 },
+  show: (value) => Number(value) ? durationInput(Number(value) * unitMs) : "0s",
+  parse: (typed) => toMs(typed) / unitMs
+});
+var SECONDS = duration(1e3, [/^(0|\d{1,9}[smhd])$/, text2.backupPolicies.noInterval]);
+var MILLISECONDS2 = duration(1, [/^(0|\d{1,9}(ms|[smhd]))$/, text2.form.noTime]);
+var END = {
+  field: { format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text2.form.noEnd] },
+  show: String,
+  parse(typed) {
+    const end = new Date(Date.now() + toMs(typed));
+    return Number.isNaN(end.getTime()) ? typed.trim() : end.toISOString();
+  }
+};
+function numberCodec(path15) {
+  if (/Mib$/.test(path15)) return SIZE;
+  if (/Micros/.test(path15)) return MONEY;
+  if (/Seconds$/.test(path15)) return SECONDS;
+  return /Ms($|Per)/.test(path15) ? MILLISECONDS2 : COUNT;
+}
+function codecOf({ path: path15, type, label: label3, secret }) {
+  if (type === "object") return void 0;
+  if (label3 === "map") return type === "number" ? COUNTS : LABELS;
+  if (label3 === "repeated") return WORDS;
+  switch (type) {
+    case "bool":
+      return SWITCH;
+    case "bytes":
+      return BYTES;
+    case "number":
+      return numberCodec(path15);
+    case "text":
+      return secret ? SECRET : path15 === "until" ? END : TEXT;
+  }
+}
+
+// src/pages/create/order.ts
+var f = text.create.fields;
+var DEFAULT_DELAY = "10s";
+var delaySeconds = (typed = "") => toMs(typed.trim() || DEFAULT_DELAY) / 1e3 || void 0;
+var delayField = (name2, after) => ({ ...SECONDS.field, name: name2, label: f.startDelay, hint: f.startDelayHint, placeholder: DEFAULT_DELAY, when: (values) => Boolean(values[after]?.trim()) });
+var orderOption = (typedDelay) => delaySeconds(typedDelay) ? "start-after" : "failover-after";
+
 // src/edit/commands.ts
 var orNone = (name2, value, none) => value !== void 0 ? { [name2]: value } : none === void 0 ? void 0 : { [name2]: none };
 var option = (name2, none) => ({ text: text3 }) => orNone(name2, text3 || void 0, none);
@@ -3241,7 +3414,7 @@ var VM2 = {
   ...DISK_LIMITS,
   tpm: toggle("tpm"),
   hardwareVersion: option("hardware-version"),
-  machineType: option("machine-type"),
+  machineType: option("qemu-machine"),
   cpu: option("cpu", null),
   devices: entries("device", "=0"),
   cdroms: list("cdrom", "off"),
@@ -3255,7 +3428,9 @@ var VM2 = {
   failover: option("failover"),
   runPolicy: option("run-policy"),
   failoverPriority: option("failover-priority", "50"),
-  failoverAfter: list("failover-after", null),
+  failoverAfter: (typed) => list(orderOption(typed.values[typed.path.replace("failoverAfter", "startDelaySeconds")]), null)(typed),
+  // The CLI removes a delay only together with the order.
+  startDelaySeconds: ({ path: path15, text: text3, value, values }) => value ? { "start-delay": text3 || `${String(value)}s` } : values[path15.replace("startDelaySeconds", "failoverAfter")]?.trim() ? void 0 : {},
   host: option("host", null),
   "placement.countries": list("where", "none"),
   "placement.attested": list("attested", "none"),
@@ -3534,64 +3709,6 @@ function commandOf(filled2) {
   return novacron("api", [request2.path], { method: request2.method, json: JSON.stringify(request2.body, (field, value) => field === "etag" ? void 0 : value) });
 }
 
-// src/edit/codec.ts
-var TEXT = { show: String, parse: (typed) => typed.trim() };
-var SECRET = { field: { kind: "secret" }, show: String, parse: String };
-var SWITCH = { field: { kind: "check" }, show: (isOn) => isOn ? "true" : "", parse: () => true };
-var COUNT = { field: { kind: "number", format: [/^-?\d{1,15}$/, text2.groupFields.noCount] }, show: String, parse: Number };
-var SIZE = { field: { kind: "size" }, show: sizeInput, parse: toMib };
-var MONEY = { field: moneyField(), show: (micros2) => moneyInput(String(micros2)), parse: toMicros };
-var WORDS = { show: (items) => items.join(" "), parse: words };
-var LABELS = { field: { kind: "pairs", format: PAIRS }, show: toLines, parse: fromLines };
-var COUNTS = { field: { kind: "area", format: [NUMBER_PAIRS, text2.form.noCounts] }, show: toLines, parse: fromNumberPairs };
-var FILE = { ...SECRET, field: { kind: "file" } };
-var LINES = {
-  field: { kind: "area" },
-  show: (items) => items.join("\n"),
-  parse: (typed) => typed.split("\n").map((line) => line.trim()).filter(Boolean)
-};
-var BYTES = {
-  field: { kind: "file" },
-  show: () => "",
-  parse: (typed) => btoa(Array.from(new TextEncoder().encode(typed), (byte) => String.fromCharCode(byte)).join(""))
-};
-var duration = (unitMs, format2) => ({
-  field: { kind: "duration", format: format2 },
-  show: (value) => Number(value) ? durationInput(Number(value) * unitMs) : "0s",
-  parse: (typed) => toMs(typed) / unitMs
-});
-var SECONDS = duration(1e3, [/^(0|\d{1,9}[smhd])$/, text2.backupPolicies.noInterval]);
-var MILLISECONDS2 = duration(1, [/^(0|\d{1,9}(ms|[smhd]))$/, text2.form.noTime]);
-var END = {
-  field: { format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text2.form.noEnd] },
-  show: String,
-  parse(typed) {
-    const end = new Date(Date.now() + toMs(typed));
-    return Number.isNaN(end.getTime()) ? typed.trim() : end.toISOString();
-  }
-};
-function numberCodec(path15) {
-  if (/Mib$/.test(path15)) return SIZE;
-  if (/Micros/.test(path15)) return MONEY;
-  if (/Seconds$/.test(path15)) return SECONDS;
-  return /Ms($|Per)/.test(path15) ? MILLISECONDS2 : COUNT;
-}
-function codecOf({ path: path15, type, label: label3, secret }) {
-  if (type === "object") return void 0;
-  if (label3 === "map") return type === "number" ? COUNTS : LABELS;
-  if (label3 === "repeated") return WORDS;
-  switch (type) {
-    case "bool":
-      return SWITCH;
-    case "bytes":
-      return BYTES;
-    case "number":
-      return numberCodec(path15);
-    case "text":
-      return secret ? SECRET : path15 === "until" ? END : TEXT;
-  }
-}
-
 // src/edit/kind.ts
 var steps = (path15 = "") => path15 ? path15.split(".") : [];
 var valueAt = (object, path15) => path15.reduce((outer, step) => outer && Object.hasOwn(outer, step) ? outer[step] : void 0, object);
@@ -3608,9 +3725,9 @@ function parentOf({ path: path15, change: change2, read: read3, create: create7,
 var t = text2.editing;
 var snake = (path15) => path15.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 var isWithheld = ({ read: read3, secret }, object) => read3 ? (object.hidden ?? []).includes(snake(read3)) : secret;
-function optionsOf({ choices: choices2 }, named3) {
-  const others = choices2?.filter((choice) => !named3?.some(([value]) => value === choice)) ?? [];
-  return named3 || choices2 ? [...named3 ?? [], ...others.map((choice) => [choice, choice])] : void 0;
+function optionsOf({ choices: choices3 }, named3) {
+  const others = choices3?.filter((choice) => !named3?.some(([value]) => value === choice)) ?? [];
+  return named3 || choices3 ? [...named3 ?? [], ...others.map((choice) => [choice, choice])] : void 0;
 }
 function singleField(input, codec, [label3, hint, more], { kind, object, initial }, adjusted) {
   const { path: path15, type, required, within, change: change2 } = input;
@@ -3721,8 +3838,8 @@ function address({ method, path: path15, key, options = [] }, object) {
 }
 function readObject(kind, object) {
   const { path: path15, body } = address(KINDS[kind].get, object);
-  const query = new URLSearchParams(Object.entries(body).flatMap(([field, value]) => value ? [[field, String(value)]] : [])).toString();
-  return get(query ? `${path15}?${query}` : path15);
+  const query2 = new URLSearchParams(Object.entries(body).flatMap(([field, value]) => value ? [[field, String(value)]] : [])).toString();
+  return get(query2 ? `${path15}?${query2}` : path15);
 }
 function creation(kind, key, edits) {
   const { create: create7 } = KINDS[kind];
@@ -4111,15 +4228,15 @@ async function reviewAll(requests) {
 
 // src/act/migrate-cloud.tsx
 var t6 = text2.cloudMigration;
-var f = text2.create.fields;
+var f2 = text2.create.fields;
 var CLOUD = "cloud:";
 var OWN_HOSTS = "own:";
 var rents = ({ host = "" }) => host.startsWith(CLOUD);
 var crossesCloud = (values) => rents(values) || values.host === OWN_HOSTS;
 var canKeepNic = (vm, values) => crossesCloud(values) && !values.test && vm.spec.nics?.length === 1 && Boolean(vm.nicAddresses);
 var MACHINE_FIELDS = [
-  { name: "price", label: f.price, ...moneyField(), placeholder: t6.usualPrice, path: "priceMaxMicrosPerHour", when: rents },
-  { name: "region", label: f.region, placeholder: text2.create.any, when: rents },
+  { name: "price", label: f2.price, ...moneyField(), placeholder: t6.usualPrice, path: "priceMaxMicrosPerHour", when: rents },
+  { name: "region", label: f2.region, placeholder: text2.create.any, when: rents },
   { name: "machine", label: t6.machine, placeholder: t6.cheapest, when: rents }
 ];
 var cloudFields = (vm) => [
@@ -4216,7 +4333,7 @@ function Migrate({ vm }) {
 var migrate = (vm) => openDialog(a(Migrate, { vm }));
 
 // src/act/vm.tsx
-var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
+var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "suspend", "migrate", "delete"];
 var t8 = text2.vmActions;
 var isAllowed = (action2) => action2 === "migrate" || action2 === "delete" ? hasRole("operator") : may("power");
 var ALLOWED_PHASES = {
@@ -4225,18 +4342,19 @@ var ALLOWED_PHASES = {
   stop: ["running", "paused", "starting", "restarting", "unknown"],
   reboot: ["running"],
   pause: ["running"],
+  suspend: ["running"],
   migrate: ["running", "paused", "stopped"],
   delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating", "passive"]
 };
-var REQUIRED_CAPABILITY = { migrate: "migrate", pause: "pause" };
+var REQUIRED_CAPABILITY = { migrate: "migrate", pause: "pause", suspend: "saved_memory" };
 function supports(vm, capability) {
   const host = hostNamed(vm.host);
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
 }
 function obstacle(action2, vm) {
   const needed = REQUIRED_CAPABILITY[action2];
-  if (!ALLOWED_PHASES[action2].includes(vm.phase)) return text2.obstacles.state(vm.phase);
-  if (action2 === "pause" && vm.membership && !vm.membership.protected) return text2.groups.inGroup;
+  if (!ALLOWED_PHASES[action2].includes(vm.phase)) return text2.obstacles.state(vmState(vm));
+  if ((action2 === "pause" || action2 === "suspend") && vm.membership && !vm.membership.protected) return text2.groups.inGroup;
   if (action2 === "migrate" && vm.rental && !vm.group) return void 0;
   return needed && !supports(vm, needed) ? text2.obstacles.unsupported(Boolean(vm.rental)) : void 0;
 }
@@ -4298,6 +4416,18 @@ function actOn(action2, vm) {
     )
   );
 }
+function discardMemory(vm) {
+  const words2 = text2.suspension;
+  const run = async () => {
+    const path15 = `${vmPath(vm)}:discardMemory`;
+    const { warnings = [] } = await dryRun({ method: "POST", path: path15 });
+    const accepted = new Set(warnings.filter(({ what }) => what === "reboot").map(({ message = "" }) => message));
+    follow(words2.discarding(vm.name), await change("POST", path15, {}, accepted));
+  };
+  openDialog(
+    a(ActionDialog, { title: `${words2.discarding(vm.name)}?`, verb: words2.discard, danger: true, command: () => novacron("vm stop", [vm.name], { project: inProject(vm.project), "discard-memory": true }), run, children: a("p", { children: words2.discardEffect }) })
+  );
+}
 function activate(vm) {
   const words2 = text2.activation;
   const run = async () => follow(`${words2.verb} ${vm.name}`, await change("POST", `${vmPath(vm)}:activate`));
@@ -4334,6 +4464,11 @@ async function sendBatches(action2, vms3, { force: force2, now: now3 }) {
   const options = { force: force2 === "true" || void 0, now: now3 === "true" || void 0 };
   followBatches(`${t8.verbs[action2]} ${text2.verbs.vms(vms3.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action2, vms3, options, parts, task));
 }
+async function suspendAll(vms3) {
+  const path15 = (vm) => `${vmPath(vm)}:suspend`;
+  const accepted = await reviewAll(vms3.map((vm) => ({ method: "POST", path: path15(vm) })));
+  forEach(`${t8.verbs.suspend} ${text2.verbs.vms(vms3)}`, vms3, async (vm) => completion(await change("POST", path15(vm), {}, accepted)));
+}
 function repeat(action2, vms3, options, parts, task) {
   const byName2 = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
   const partOf2 = ({ project: project2, name: name2 }) => byName2.get(`${project2}/${name2}`);
@@ -4358,7 +4493,7 @@ function actOnMany(action2, chosen, selector2) {
         confirm: action2 === "delete" ? t8.many(vms3.length) : confirmationFor(vms3),
         fields: FORCED[action2] ? [force] : retained ? [now2] : [],
         command: commands(action2, vms3, skipped ? void 0 : selector2),
-        run: (values) => sendBatches(action2, vms3, values),
+        run: (values) => action2 === "suspend" ? suspendAll(vms3) : sendBatches(action2, vms3, values),
         children: [
           a("p", { children: retained ? t8.retained : t8.effects[action2] }),
           retained > 0 && retained < vms3.length && a("p", { children: t8.notRetained(vms3.length - retained) }),
@@ -4664,7 +4799,7 @@ var toDevices = ({ firmware, diskBus, tpm }) => ({ firmware, diskBus, tpm: tpm =
 var t16 = text.devices;
 var EMPTY_IMAGE = "empty";
 var CPU_MODELS = ["baseline", "host", "x86-64-v2-aes", "x86-64-v3-aes"];
-var isIso = ({ files }) => files?.[0]?.part === "iso";
+var isIso = ({ files: files2 }) => files2?.[0]?.part === "iso";
 function hardwareDefaults(defaults, typed, images) {
   const source = typed.image === EMPTY_IMAGE ? typed.cdrom : typed.image;
   const os = images.find(({ name: name2 }) => name2 === source)?.os || "linux";
@@ -4695,7 +4830,7 @@ var toHardware = ({ os, hardwareVersion, cpu: cpu2, devices: devices2 }) => ({
 });
 
 // src/pages/create/fields.ts
-var f2 = text2.create.fields;
+var f3 = text2.create.fields;
 var HINTED_NETWORKS_MAX = 8;
 var EMPTY_DISK_SIZE = "64G";
 function defaultValues(defaults, typed, images) {
@@ -4713,7 +4848,7 @@ var allBridges = (hosts3, offered) => [.../* @__PURE__ */ new Set([...offered, .
 var any = ["", text2.create.any];
 function networkChoices({ hosts: hosts3 = [], networks: networks2 = [], bridges = [] }) {
   const names = [.../* @__PURE__ */ new Set(["nat", ...networks2.map(({ name: name2 }) => name2)])];
-  return { hint: f2.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions: [...names, ...allBridges(hosts3, bridges).map((bridge) => `bridge:${bridge}`)], format: NICS };
+  return { hint: f3.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions: [...names, ...allBridges(hosts3, bridges).map((bridge) => `bridge:${bridge}`)], format: NICS };
 }
 function groups({ projects: projects2 = [], images = [], hosts: hosts3 = [], providers: providers2 = [], networks: networks2 = [], bridges = [], pools: offeredPools = [], initial = {} }) {
   const pools = [.../* @__PURE__ */ new Set([...offeredPools, ...hosts3.flatMap((host) => host.pools ?? [])])].sort();
@@ -4728,14 +4863,22 @@ function groups({ projects: projects2 = [], images = [], hosts: hosts3 = [], pro
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "web" },
         { name: "project", label: text2.columns.project, kind: "select", options: named2(projects2), value: initial.project },
-        { name: "image", label: f2.image, kind: "select", options: [["", text2.create.choose], ...disks2], required: true, value: initial.image },
+        { name: "image", label: f3.image, kind: "select", options: [["", text2.create.choose], ...disks2], required: true, value: initial.image },
         ...isos.length ? [cdrom] : [],
-        { name: "vcpus", label: f2.vcpus, kind: "number", required: true, value: initial.vcpus },
-        { name: "memory", label: f2.memory, kind: "size", required: true, value: initial.memory, path: "memoryMib" },
-        { name: "rootDisk", label: f2.rootDisk, kind: "size", placeholder: f2.rootDiskHint, value: initial.rootDisk, path: "rootDiskMib" },
-        { name: "pool", label: f2.pool, kind: "select", options: [["", f2.noPool], ...pools.map((pool) => [pool, pool])] },
-        { name: "network", label: f2.firstNetwork, kind: "select", options: [...networkOptions(networks2, allBridges(hosts3, bridges)), ["", f2.noNetwork]], value: initial.network, path: "nics[0].network" },
-        { name: "sshKeys", label: f2.sshKeys, kind: "keys", hint: f2.sshKeysHint, value: initial.sshKeys, path: "userData" }
+        { name: "vcpus", label: f3.vcpus, kind: "number", required: true, value: initial.vcpus },
+        { name: "memory", label: f3.memory, kind: "size", required: true, value: initial.memory, path: "memoryMib" },
+        { name: "rootDisk", label: f3.rootDisk, kind: "size", placeholder: f3.rootDiskHint, value: initial.rootDisk, path: "rootDiskMib" },
+        { name: "pool", label: f3.pool, kind: "select", options: [["", f3.noPool], ...pools.map((pool) => [pool, pool])] },
+        { name: "network", label: f3.firstNetwork, kind: "select", options: [...networkOptions(networks2, allBridges(hosts3, bridges)), ["", f3.noNetwork]], value: initial.network, path: "nics[0].network" },
+        { name: "sshKeys", label: f3.sshKeys, kind: "keys", hint: f3.sshKeysHint, value: initial.sshKeys, path: "userData" }
+      ]
+    },
+    {
+      id: "order",
+      title: text2.create.order,
+      fields: [
+        { name: "startAfter", label: f3.startAfter, hint: f3.startAfterHint, path: "failoverAfter" },
+        { ...delayField("startDelay", "startAfter"), path: "startDelaySeconds" }
       ]
     },
     {
@@ -4743,53 +4886,53 @@ function groups({ projects: projects2 = [], images = [], hosts: hosts3 = [], pro
       title: text2.create.more,
       fields: [
         { name: "address", label: text2.hardware.address, placeholder: text2.hardware.automatic, path: "nics[0].address" },
-        { name: "nics", label: f2.moreNics, ...networkChoices({ hosts: hosts3, networks: networks2, bridges }) },
-        { name: "publish", label: f2.publish, hint: f2.publishHint },
-        { name: "disks", label: f2.disks, kind: "sizes", hint: f2.disksHint, placeholder: "100G" },
-        { name: "diskIops", label: f2.diskIops, kind: "number", hint: f2.diskLimitsHint, path: "diskLimits.iops" },
-        { name: "diskBandwidth", label: f2.diskBandwidth, kind: "number", path: "diskLimits.bandwidthMibPerSecond" },
-        { name: "encrypt", label: f2.encrypt, kind: "check", path: "spec.encrypt" },
+        { name: "nics", label: f3.moreNics, ...networkChoices({ hosts: hosts3, networks: networks2, bridges }) },
+        { name: "publish", label: f3.publish, hint: f3.publishHint },
+        { name: "disks", label: f3.disks, kind: "sizes", hint: f3.disksHint, placeholder: "100G" },
+        { name: "diskIops", label: f3.diskIops, kind: "number", hint: f3.diskLimitsHint, path: "diskLimits.iops" },
+        { name: "diskBandwidth", label: f3.diskBandwidth, kind: "number", path: "diskLimits.bandwidthMibPerSecond" },
+        { name: "encrypt", label: f3.encrypt, kind: "check", path: "spec.encrypt" },
         ...hardwareFields(initial),
-        { name: "labels", label: f2.labels, kind: "pairs", hint: f2.labelsHint, path: "spec.labels" },
+        { name: "labels", label: f3.labels, kind: "pairs", hint: f3.labelsHint, path: "spec.labels" },
         { name: "description", label: text2.notes.title, kind: "prose" },
-        { name: "userData", label: f2.userData, kind: "area", hint: f2.userDataHint },
-        { name: "until", label: f2.until, hint: f2.untilHint, format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text2.form.noEnd] },
-        { name: "protected", label: f2.protected, kind: "check", path: "deletionProtection" },
-        { name: "stopped", label: f2.stopped, kind: "check" }
+        { name: "userData", label: f3.userData, kind: "area", hint: f3.userDataHint },
+        { name: "until", label: f3.until, hint: f3.untilHint, format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text2.form.noEnd] },
+        { name: "protected", label: f3.protected, kind: "check", path: "deletionProtection" },
+        { name: "stopped", label: f3.stopped, kind: "check" }
       ]
     },
     {
       id: "failing",
       title: text2.create.failing,
       fields: [
-        { name: "failover", label: f2.failover, kind: "select", options: text2.create.failovers, value: initial.failover },
-        { name: "runPolicy", label: f2.runPolicy, kind: "select", options: text2.create.runPolicies, value: "on_failure" },
-        { name: "priority", label: f2.priority, kind: "number", hint: f2.priorityHint, path: "failoverPriority" }
+        { name: "failover", label: f3.failover, kind: "select", options: text2.create.failovers, value: initial.failover },
+        { name: "runPolicy", label: f3.runPolicy, kind: "select", options: text2.create.runPolicies, value: "on_failure" },
+        { name: "priority", label: f3.priority, kind: "number", hint: f3.priorityHint, path: "failoverPriority" }
       ]
     },
     {
       id: "where",
       title: text2.create.where,
       fields: [
-        { name: "countries", label: f2.countries, hint: f2.countriesHint },
-        { name: "attested", label: f2.attested, hint: f2.attestedHint },
-        { name: "latency", label: f2.latency, kind: "area", hint: f2.latencyHint, format: MILLISECONDS, path: "latencyMs" },
-        { name: "host", label: f2.host, kind: "select", options: [any, ...named2(hosts3)], path: "spec.host" },
-        { name: "hostLabels", label: f2.hostLabels, kind: "pairs", hint: f2.labelsHint },
-        { name: "near", label: f2.near, kind: "pairs", hint: f2.labelsHint },
-        { name: "apartFrom", label: f2.apartFrom, kind: "pairs", hint: f2.labelsHint },
-        { name: "preferApartFrom", label: f2.preferApartFrom, kind: "pairs", hint: f2.labelsHint },
-        { name: "domain", label: f2.domain, hint: f2.domainHint },
-        { name: "scoring", label: f2.scoring, kind: "select", options: text2.create.scorings, value: "spread" }
+        { name: "countries", label: f3.countries, hint: f3.countriesHint },
+        { name: "attested", label: f3.attested, hint: f3.attestedHint },
+        { name: "latency", label: f3.latency, kind: "area", hint: f3.latencyHint, format: MILLISECONDS, path: "latencyMs" },
+        { name: "host", label: f3.host, kind: "select", options: [any, ...named2(hosts3)], path: "spec.host" },
+        { name: "hostLabels", label: f3.hostLabels, kind: "pairs", hint: f3.labelsHint },
+        { name: "near", label: f3.near, kind: "pairs", hint: f3.labelsHint },
+        { name: "apartFrom", label: f3.apartFrom, kind: "pairs", hint: f3.labelsHint },
+        { name: "preferApartFrom", label: f3.preferApartFrom, kind: "pairs", hint: f3.labelsHint },
+        { name: "domain", label: f3.domain, hint: f3.domainHint },
+        { name: "scoring", label: f3.scoring, kind: "select", options: text2.create.scorings, value: "spread" }
       ]
     },
     {
       id: "rent",
       title: text2.create.rent,
       fields: [
-        { name: "price", label: f2.price, kind: "number", hint: f2.priceHint, path: "spec.rent" },
-        { name: "provider", label: f2.provider, kind: "select", options: [any, ...named2(providers2)] },
-        { name: "region", label: f2.region },
+        { name: "price", label: f3.price, kind: "number", hint: f3.priceHint, path: "spec.rent" },
+        { name: "provider", label: f3.provider, kind: "select", options: [any, ...named2(providers2)] },
+        { name: "region", label: f3.region },
         { name: "spot", label: text2.groupFields.spot, kind: "check" }
       ]
     }
@@ -4827,6 +4970,8 @@ function toSpec(v3) {
     failover: v3.failover,
     runPolicy: v3.runPolicy,
     failoverPriority: ifFilled(Number(v3.priority), v3.priority),
+    failoverAfter: ifFilled(words(v3.startAfter), v3.startAfter),
+    startDelaySeconds: ifFilled(delaySeconds(v3.startDelay), v3.startAfter),
     pool: v3.pool,
     encrypt: v3.encrypt === "true" || void 0,
     host: v3.host,
@@ -4876,6 +5021,11 @@ var DISKS = {
   show: (disks2) => disks2.map(({ sizeMib }) => sizeInput(sizeMib)).join(" "),
   parse: (typed) => words(typed).map((size4) => ({ sizeMib: toMib(size4) }))
 };
+var startDelay = ({ failoverAfter }, prefix = "") => ({
+  fields: (seconds4) => [{ ...delayField(`${prefix}startDelaySeconds`, `${prefix}failoverAfter`), value: seconds4 || failoverAfter?.length ? SECONDS.show(seconds4 ?? 0) : "" }],
+  // An update without a value would keep the old delay.
+  read: (values) => delaySeconds(values[`${prefix}startDelaySeconds`]) ?? 0
+});
 var specFields = (options = {}) => ({
   nics: { codec: NICS2, ...networkChoices(options) },
   disks: { codec: DISKS },
@@ -4889,7 +5039,7 @@ function formSpec(vm, options) {
   return {
     kind: "vm",
     object: vm,
-    adjust: { ...shared, host: { ...shared.host, hint: text.vm.pinHint }, vcpus: { hint: text.vm.sizeHint }, memoryMib: { hint: text.vm.sizeHint } },
+    adjust: { ...shared, startDelaySeconds: { control: startDelay(vm.spec) }, host: { ...shared.host, hint: text.vm.pinHint }, vcpus: { hint: text.vm.sizeHint }, memoryMib: { hint: text.vm.sizeHint } },
     only: (path15) => path15 === "disks" ? Boolean(vm.spec.disks) : path15 !== "host" || seesCluster()
   };
 }
@@ -5019,10 +5169,17 @@ function purgeVolume(volume) {
   );
 }
 var defaultName = () => (/* @__PURE__ */ new Date()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
-var snapshotFields = () => [
+var canSaveMemory = (vm) => vm.phase === "running" && supports(vm, "saved_memory");
+var snapshotFields = (vms3) => [
   { name: "name", label: text2.columns.name, required: true, value: defaultName() },
-  { name: "mustFreeze", label: s2.mustFreeze, hint: s2.mustFreezeHint, kind: "check" }
+  { name: "withMemory", label: s2.withMemory, hint: s2.withMemoryHint, kind: "check", when: () => vms3.every(canSaveMemory) },
+  { name: "mustFreeze", label: s2.mustFreeze, hint: s2.mustFreezeHint, kind: "check", when: ({ withMemory }) => !withMemory || !vms3.every(canSaveMemory) }
 ];
+function snapshotBody(vms3, values) {
+  const withMemory = values.withMemory === "true" && vms3.every(canSaveMemory);
+  return { name: values.name, withMemory: withMemory || void 0, mustFreeze: !withMemory && values.mustFreeze === "true" };
+}
+var snapshotCommand = (vm, { name: name2, withMemory, mustFreeze }) => novacron("snapshot create", [vm.name, name2], { project: inProject(vm.project), memory: withMemory, "must-freeze": mustFreeze });
 function takeSnapshot(vm) {
   openDialog(
     a(
@@ -5030,16 +5187,17 @@ function takeSnapshot(vm) {
       {
         title: s2.takeTitle(vm.name),
         verb: s2.take,
-        fields: snapshotFields(),
-        command: ({ name: name2, mustFreeze }) => novacron("snapshot create", [vm.name, name2], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-        run: async ({ name: name2, mustFreeze }) => follow(s2.named(name2, vm.name), await change("POST", snapshots(vm), { name: name2, mustFreeze: mustFreeze === "true" })),
+        fields: snapshotFields([vm]),
+        command: (values) => snapshotCommand(vm, snapshotBody([vm], values)),
+        run: async (values) => follow(s2.named(values.name, vm.name), await change("POST", snapshots(vm), snapshotBody([vm], values))),
         children: a("p", { children: s2.takeEffect })
       }
     )
   );
 }
 function rollBack(snapshot) {
-  const { vm = "", name: name2 = "", project: project2 = "", skippedVolumes = [] } = snapshot;
+  const { vm = "", name: name2 = "", project: project2 = "", skippedVolumes = [], hasMemory, memoryProblem } = snapshot;
+  const discards = ({ discardMemory: discardMemory2 }) => discardMemory2 === "true" || void 0;
   openDialog(
     a(
       ActionDialog,
@@ -5048,10 +5206,13 @@ function rollBack(snapshot) {
         verb: s2.rollBack,
         danger: true,
         confirm: vm,
-        command: () => novacron("vm rollback", [vm, name2], { project: inProject(project2) }),
-        run: async () => follow(label("rollback", vm), await change("POST", `${await snapshotPath(snapshot)}:rollBack`)),
+        fields: hasMemory ? [{ name: "discardMemory", label: s2.discardMemory, hint: s2.discardMemoryHint, kind: "check", value: memoryProblem ? "true" : "" }] : [],
+        preview: (values) => a("p", { role: "status", children: !hasMemory || discards(values) ? s2.boots : memoryProblem ? s2.cannotContinue : s2.continues }),
+        command: (values) => novacron("vm rollback", [vm, name2], { project: inProject(project2), "discard-memory": discards(values) }),
+        run: async (values) => follow(label("rollback", vm), await change("POST", `${await snapshotPath(snapshot)}:rollBack`, { discardMemory: discards(values) })),
         children: [
           a("p", { children: s2.rollBackEffect }),
+          memoryProblem && a("p", { class: "message", children: s2.memoryProblem(name2, formatMessage(memoryProblem)) }),
           skippedVolumes.map((volume) => a("p", { children: a("strong", { children: s2.rollBackSkips(volume.name ?? "", volume.message ?? "") }) }, volume.name))
         ]
       }
@@ -5316,8 +5477,151 @@ function moveVolume({ id: id2, project: project2, name: name2 = "", pool, encryp
   openMove({ title: t21.volumeTitle(name2), verb: t21.volume, effect: t21.volumeEffect, command: "volume move", path: path15, project: project2, name: name2, pool, encrypt });
 }
 
+// src/act/project-move.tsx
+var t22 = text2.projectMove;
+var choices = (names) => names.map((name2) => [name2, name2]);
+function Move({ vm }) {
+  const projects2 = useProjects();
+  const others = (projects2 ?? []).map(({ name: name2 = "" }) => name2).filter((name2) => name2 !== vm.project);
+  const networks2 = useNetworks() ?? [];
+  const networkIn = (project2) => ({
+    name: `network:${project2}`,
+    path: "network",
+    label: t22.network,
+    hint: t22.networkHint,
+    kind: "select",
+    options: [["", t22.sameNetworks], ...choices([.../* @__PURE__ */ new Set(["nat", ...networks2.filter((network) => network.project === project2).map(({ name: name2 }) => name2)])])],
+    when: ({ toProject }) => toProject === project2 && Boolean(vm.spec.nics?.length)
+  });
+  const body = ({ toProject, newName, ...values }) => ({ toProject, newName: newName === vm.name ? void 0 : newName, network: values[`network:${toProject}`] || void 0 });
+  const command6 = (values) => {
+    const { toProject, newName, network } = body(values);
+    return novacron("vm move", [vm.name], { project: inProject(vm.project), "to-project": toProject || "PROJECT", name: newName, network });
+  };
+  const run = async (values) => {
+    await change("POST", `${vmPath(vm)}:move`, body(values));
+    new Task(vm.name).succeed(t22.moved(values.toProject));
+    const page4 = urlPath`/vms/${values.toProject}/${values.newName}`;
+    if (route.get().path !== page4) navigate(page4);
+  };
+  return a(
+    ActionDialog,
+    {
+      title: t22.title(vm.name),
+      verb: t22.verb,
+      disabled: !others.length,
+      fields: [
+        { name: "toProject", label: t22.project, kind: "select", required: true, options: [["", text2.create.choose], ...choices(others)] },
+        { name: "newName", label: t22.name, required: true, value: vm.name },
+        ...others.map(networkIn)
+      ],
+      command: command6,
+      run,
+      children: [
+        a("p", { children: t22.effect }),
+        projects2 && !others.length && a("p", { class: "message", children: t22.noProject })
+      ]
+    }
+  );
+}
+var moveToProject = (vm) => openDialog(a(Move, { vm }));
+
+// src/api/streamed.ts
+var IDLE_TIMEOUT_MS = 6e4;
+async function* streamed({ method, path: path15, body }, signal) {
+  const end = new AbortController();
+  signal?.addEventListener("abort", () => end.abort(), { signal: end.signal });
+  let idleTimer;
+  const restartTimer = () => {
+    clearTimeout(idleTimer);
+    idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
+  };
+  const open2 = async () => {
+    restartTimer();
+    const headers = { ...UI_HEADER, accept: "text/event-stream", ...body && { "content-type": "application/json" } };
+    const response = await fetch(path15, { method, headers, body: body && JSON.stringify(body), signal: end.signal }).catch(() => void 0);
+    if (response?.ok && response.body) return response.body;
+    if (response?.status !== 401) throw response ? await toApiError(response) : new ApiError(0, "");
+    clearTimeout(idleTimer);
+    await renewal.ask();
+    return open2();
+  };
+  try {
+    const all = messages(await open2());
+    for (; ; ) {
+      const next = await all.next().catch(() => void 0);
+      if (!next || next.done) return;
+      restartTimer();
+      yield next.value;
+    }
+  } finally {
+    clearTimeout(idleTimer);
+    end.abort();
+  }
+}
+
+// src/act/template.tsx
+var t23 = text2.templates;
+function Progress2({ name: name2, capture, createVm }) {
+  const { doneBytes = "0", totalBytes, image, failure } = useCell(capture);
+  return a(Dialog, { title: t23.task(name2), onClose: closeDialog, children: [
+    failure ? a("p", { class: "wrong", role: "alert", children: failure }) : image ? a("p", { role: "status", children: t23.ready(name2) }) : a($, { children: [
+      a("p", { children: a(State, { state: "underway", word: totalBytes ? t23.copied(bytes(doneBytes), bytes(totalBytes)) : t23.snapshot }) }),
+      a(Bar, { neutral: true, share: totalBytes ? Number(doneBytes) / Number(totalBytes) : 0 }),
+      a("p", { class: "hint", children: t23.continues })
+    ] }),
+    a("div", { class: "buttons", children: [
+      a("button", { type: "button", onClick: closeDialog, children: text2.form.close }),
+      image && a("button", { type: "button", class: "main", onClick: createVm, children: t23.create })
+    ] })
+  ] });
+}
+async function begin2(vm, name2) {
+  const reports = streamed({ method: "POST", path: `${vmPath(vm)}:captureImage`, body: { name: name2 } });
+  let report = await reports.next();
+  const [capture, task] = [new Cell({}), new Task(t23.task(name2))];
+  const createVm = () => {
+    closeDialog();
+    navigate(urlPath`/vms/new?project=${vm.project}&image=${name2}`);
+  };
+  const follow4 = async () => {
+    for (; !report.done; report = await reports.next()) {
+      const { doneBytes = "0", totalBytes, image } = report.value;
+      capture.set(report.value);
+      if (image) task.succeed(void 0, { buttons: [[t23.create, createVm]] });
+      else task.progress(totalBytes && percent(Number(doneBytes), Number(totalBytes)));
+    }
+    if (!capture.get().image) throw new Error(t23.broken);
+  };
+  follow4().catch((error) => {
+    capture.set({ failure: errorMessage(error) });
+    task.fail(errorMessage(error), { address: "/images" });
+  });
+  return a(Progress2, { name: name2, capture, createVm });
+}
+function makeTemplate(vm) {
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t23.title(vm.name),
+        verb: t23.verb,
+        fields: [{ name: "name", label: t23.name, required: true, value: `${vm.name}-template` }],
+        command: ({ name: name2 }) => novacron("image create", [name2], { "from-vm": vm.name, project: vm.project }),
+        run: ({ name: name2 = "" }) => begin2(vm, name2),
+        children: [
+          a("p", { children: t23.effect(vm.project) }),
+          a("p", { children: vm.spec.os === "windows" ? t23.prepareWindows : t23.prepare }),
+          vmState(vm) !== "stopped" && a("p", { class: "message", children: t23.notStopped(vm.name) }),
+          vm.spec.encrypt && a("p", { class: "message", children: t23.unencrypted })
+        ]
+      }
+    )
+  );
+}
+
 // src/act/vm-copy.tsx
-var t22 = text2.copies;
+var t24 = text2.copies;
 var v = text2.verbs;
 var title = text2.vmActions.title;
 var METRICS_ADDRESS = "metrics-address";
@@ -5340,10 +5644,10 @@ function rename(vm) {
         title: `${v.rename} ${vm.name}`,
         verb: v.rename,
         edits: true,
-        fields: [{ name: "newName", label: t22.newName, required: true, value: vm.name }],
+        fields: [{ name: "newName", label: t24.newName, required: true, value: vm.name }],
         command: ({ newName }) => novacron("vm rename", [vm.name, newName], { project: inProject(vm.project) }),
         run,
-        children: a("p", { children: t22.renameEffect })
+        children: a("p", { children: t24.renameEffect })
       }
     )
   );
@@ -5355,15 +5659,15 @@ function cloneSpec(spec) {
   return { ...spec, labels, nics, publish: void 0, deletionProtection: false, until: void 0, networkConfig: mayHaveAddresses(spec) ? void 0 : spec.networkConfig };
 }
 async function finishClone(vm, name2, snapshot, taken2, isStopped) {
-  const task = new Task(t22.cloning(vm.name, name2));
+  const task = new Task(t24.cloning(vm.name, name2));
   const errors = [];
   try {
-    task.progress(t22.takingSnapshot);
+    task.progress(t24.takingSnapshot);
     await completion(taken2);
-    task.progress(t22.creating);
+    task.progress(t24.creating);
     const wanted = { name: name2, spec: cloneSpec(vm.spec), from: { vm: vm.id, snapshot } };
     const planned = await plan({ ...wanted, project: vm.project });
-    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t22.needsPool : t22.needsHost);
+    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t24.needsPool : t24.needsHost);
     else await completion(await create3(vm.project, { ...wanted, stopped: isStopped }));
   } catch (error) {
     errors.push(errorMessage(error));
@@ -5371,7 +5675,7 @@ async function finishClone(vm, name2, snapshot, taken2, isStopped) {
   try {
     await completion(await change("DELETE", `${vmPath(vm)}/snapshots/${snapshot}`));
   } catch (error) {
-    if (!(error instanceof ApiError && error.status === 404)) errors.push(t22.leftover(snapshot, errorMessage(error)));
+    if (!(error instanceof ApiError && error.status === 404)) errors.push(t24.leftover(snapshot, errorMessage(error)));
   }
   if (errors.length) task.fail(errors.join(". "), { address: urlPath`/vms/${vm.project}/${vm.name}/snapshots` });
   else task.succeed(void 0, { address: urlPath`/vms/${vm.project}/${name2}` });
@@ -5390,16 +5694,16 @@ function openClone(vm) {
       {
         title: `${v.clone} ${vm.name}`,
         verb: v.clone,
-        fields: [{ name: "name", label: t22.newName, required: true, value: nextName(vm) }, stopped],
+        fields: [{ name: "name", label: t24.newName, required: true, value: nextName(vm) }, stopped],
         command: ({ name: name2, stopped: stopped2 }) => novacron("vm clone", [vm.name, name2], { project: inProject(vm.project), stopped: stopped2 === "true" }),
         run,
-        children: a("p", { children: [t22.cloneEffect, mayHaveAddresses(vm.spec) && t22.cloneNetwork, vm.spec.userData && t22.cloneUserData].filter(Boolean).join(" ") })
+        children: a("p", { children: [t24.cloneEffect, mayHaveAddresses(vm.spec) && t24.cloneNetwork, vm.spec.userData && t24.cloneUserData].filter(Boolean).join(" ") })
       }
     )
   );
 }
 async function checkPlan(project2, name2, spec) {
-  if (vmNamed(project2, name2)) throw ApiError.invalid("name", t22.taken);
+  if (vmNamed(project2, name2)) throw ApiError.invalid("name", t24.taken);
   const planned = await plan({ name: name2, project: project2, spec });
   if (planned?.action === "refused") throw new ApiError(400, planned.message ?? "");
 }
@@ -5416,7 +5720,7 @@ function Rebuild({ vm }) {
       fields: [{ name: "image", label: text2.create.fields.image, kind: "select", options: [...names].map((name2) => [name2, name2]), value: vm.spec.image }],
       command: ({ image }) => novacron("vm rebuild", [vm.name], { project: inProject(vm.project), image }),
       run: async ({ image }) => follow(`${v.rebuild} ${vm.name}`, await change("POST", `${vmPath(vm)}:rebuild`, { image })),
-      children: a("p", { children: t22.rebuildEffect })
+      children: a("p", { children: t24.rebuildEffect })
     }
   );
 }
@@ -5425,7 +5729,7 @@ async function wholeSpec({ id: id2, spec, hidden }) {
   if (!hidden) return spec;
   const { events = [] } = await getWithSecrets(urlPath`/v1/events?object=${id2}&before=true`);
   const whole2 = events.flatMap(({ changes: changes2 = [] }) => changes2).findLast(({ object, deleted, vmBefore }) => object === id2 && deleted && vmBefore)?.vmBefore;
-  if (!whole2 || whole2.hidden) throw new Error(t22.forgotten);
+  if (!whole2 || whole2.hidden) throw new Error(t24.forgotten);
   return whole2.spec;
 }
 function createAgain(last) {
@@ -5436,12 +5740,12 @@ function createAgain(last) {
   };
   const name2 = vmNamed(last.project, last.name) ? nextName(last) : last.name;
   openDialog(
-    a(ActionDialog, { title: t22.again(last.name), verb: text2.create.verb, fields: [{ name: "name", label: text2.columns.name, required: true, value: name2 }, stopped], run, children: a("p", { children: t22.againEffect }) })
+    a(ActionDialog, { title: t24.again(last.name), verb: text2.create.verb, fields: [{ name: "name", label: text2.columns.name, required: true, value: name2 }, stopped], run, children: a("p", { children: t24.againEffect }) })
   );
 }
 
 // src/act/vm-edits.tsx
-var t23 = text2.edits;
+var t25 = text2.edits;
 function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: fields2, command: command6, request: request2, edits }) {
   const run = async (values) => {
     const apply = async (vm, accepted2) => completion(await sendChange(request2(vm, values), accepted2));
@@ -5458,23 +5762,23 @@ function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: 
 }
 var update2 = (vm, options) => novacron("vm update", [vm.name], { project: inProject(vm.project), ...options });
 var editLabels = (vms3) => openEdit(vms3, {
-  title: t23.labels(text2.verbs.vms(vms3)),
+  title: t25.labels(text2.verbs.vms(vms3)),
   fields: [
-    { name: "set", label: t23.set, kind: "pairs", format: PAIRS, hint: text2.create.fields.labelsHint, path: "labels" },
-    { name: "remove", label: t23.remove, hint: t23.removeHint([...new Set(vms3.flatMap(({ spec }) => Object.keys(spec.labels ?? {})))]) }
+    { name: "set", label: t25.set, kind: "pairs", format: PAIRS, hint: text2.create.fields.labelsHint, path: "labels" },
+    { name: "remove", label: t25.remove, hint: t25.removeHint([...new Set(vms3.flatMap(({ spec }) => Object.keys(spec.labels ?? {})))]) }
   ],
   command: (vm, { set: set3, remove: remove8 }) => update2(vm, { label: [...words(remove8).map((key) => `${key}-`), ...toPairs(fromLines(set3))] }),
   request: (vm, { set: set3, remove: remove8 }) => patch("vm", vm, { labels: { ...Object.fromEntries(words(remove8).map((key) => [key, void 0])), ...fromLines(set3) } }),
   edits: true
 });
 var editProtection = (vms3) => openEdit(vms3, {
-  title: t23.protection(text2.verbs.vms(vms3)),
+  title: t25.protection(text2.verbs.vms(vms3)),
   fields: [{ name: "on", label: text2.vm.protected, kind: "select", options: [["true", text2.merge.on], ["false", text2.merge.off]], value: String(!vms3.every(({ spec }) => spec.deletionProtection)) }],
   command: (vm, { on }) => update2(vm, { "deletion-protection": on }),
   request: (vm, { on }) => patch("vm", vm, { deletionProtection: on === "true" })
 });
 var editFailover = (vms3) => openEdit(vms3, {
-  title: t23.failover(text2.verbs.vms(vms3)),
+  title: t25.failover(text2.verbs.vms(vms3)),
   fields: [{ name: "failover", label: text2.create.fields.failover, kind: "select", options: text2.create.failovers, value: vms3[0]?.spec.failover || "stay" }],
   command: (vm, { failover }) => update2(vm, { failover }),
   request: (vm, { failover }) => patch("vm", vm, { failover }),
@@ -5491,15 +5795,15 @@ var editSchedule = (vms3) => openEdit(vms3, {
   edits: vms3.length === 1
 });
 var takeSnapshots = (vms3) => openEdit(vms3, {
-  title: t23.snapshot(text2.verbs.vms(vms3)),
+  title: t25.snapshot(text2.verbs.vms(vms3)),
   verb: text2.snapshots.take,
-  fields: snapshotFields(),
-  command: (vm, { name: name2, mustFreeze }) => novacron("snapshot create", [vm.name, name2], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-  request: (vm, { name: name2, mustFreeze }) => ({ method: "POST", path: `${vmPath(vm)}/snapshots`, body: { name: name2, mustFreeze: mustFreeze === "true" } })
+  fields: snapshotFields(vms3),
+  command: (vm, values) => snapshotCommand(vm, snapshotBody(vms3, values)),
+  request: (vm, values) => ({ method: "POST", path: `${vmPath(vm)}/snapshots`, body: snapshotBody(vms3, values) })
 });
 
 // src/act/vm-verbs.ts
-var t24 = text2.verbs;
+var t26 = text2.verbs;
 var why2 = text2.obstacles;
 var allowed2 = () => hasRole("operator");
 var power = (id2) => ({
@@ -5517,23 +5821,32 @@ var inGroup = ({ group }) => Boolean(group) && text2.groups.inGroup;
 var noSnapshot = (vm) => needs("disks")(vm) || busy(vm);
 var VM_VERBS = [
   ...VM_ACTIONS.filter((id2) => id2 !== "delete").map(power),
+  { id: "discard-memory", label: text2.suspension.discard, allowed: () => may("power"), obstacle: ({ suspended }) => !suspended && text2.suspension.notSuspended, run: one(discardMemory) },
   { id: "console", label: text2.vm.console, allowed: () => may("console"), obstacle: ({ host }) => !host && why2.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
   { id: "change", label: text2.vm.change, allowed: allowed2, run: one((vm) => changeVm(vm)) },
   { id: "cd", label: text2.devices.changeCd, allowed: allowed2, obstacle: (vm) => inGroup(vm) || needs("hardware")(vm), run: one((vm) => changeCd(vm)) },
   { id: "rescue", label: text2.devices.rescue, allowed: allowed2, obstacle: (vm) => obstacle("start", vm) || !hasCd(vm) && text2.devices.hasNoCd, run: one(rescue) },
   { id: "label", label: text2.columns.labels, allowed: allowed2, many: true, run: editLabels },
   { id: "notes", label: text2.notes.title, allowed: allowed2, run: one(editVmNotes) },
-  { id: "protect", label: t24.protect, allowed: allowed2, many: true, obstacle: inGroup, run: editProtection },
+  { id: "protect", label: t26.protect, allowed: allowed2, many: true, obstacle: inGroup, run: editProtection },
   { id: "failover", label: text2.vm.failover, allowed: allowed2, many: true, obstacle: inGroup, run: editFailover },
   { id: "schedule", label: text2.vmSchedule.label, allowed: allowed2, many: true, obstacle: inGroup, run: editSchedule },
-  { id: "snapshot", label: t24.snapshot, allowed: () => may("snapshot"), many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
+  { id: "snapshot", label: t26.snapshot, allowed: () => may("snapshot"), many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
   { id: "silence", label: text2.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name: name2, project: project2 }) => silence({ name: name2, project: project2 })) },
   { id: "move-disks", label: text2.moves.disks, allowed: allowed2, obstacle: (vm) => inGroup(vm) || noSnapshot(vm), run: one(moveDisks) },
-  { id: "rename", label: t24.rename, allowed: allowed2, obstacle: busy, run: one(rename) },
-  { id: "clone", label: t24.clone, allowed: allowed2, obstacle: noSnapshot, run: one(clone) },
+  {
+    id: "move-to-project",
+    label: text2.projectMove.verb,
+    allowed: () => hasRole("operator", "cluster"),
+    obstacle: (vm) => inGroup(vm) || vm.suspended && why2.state("suspended") || vm.phase !== "stopped" && text2.projectMove.notStopped || busy(vm),
+    run: one(moveToProject)
+  },
+  { id: "rename", label: t26.rename, allowed: allowed2, obstacle: busy, run: one(rename) },
+  { id: "clone", label: t26.clone, allowed: allowed2, obstacle: noSnapshot, run: one(clone) },
+  { id: "template", label: text2.templates.verb, allowed: allowed2, obstacle: noSnapshot, run: one(makeTemplate) },
   {
     id: "rebuild",
-    label: t24.rebuild,
+    label: t26.rebuild,
     allowed: allowed2,
     danger: true,
     obstacle: (vm) => vm.spec.deletionProtection && why2.protected || vm.adopted && why2.adopted || inGroup(vm) || needs("rebuild")(vm) || busy(vm),
@@ -5662,8 +5975,8 @@ function Filter({ label: label3, suggest: suggest2 }) {
     ] }, option2.term)) })
   ] });
 }
-function Choices({ name: name2, choices: choices2, current, choose }) {
-  return a("div", { class: "choices", role: "group", "aria-label": name2, children: choices2.map(({ value, label: label3 }) => a("button", { type: "button", "aria-pressed": value === current, onClick: () => choose(value), children: label3 }, value)) });
+function Choices({ name: name2, choices: choices3, current, choose }) {
+  return a("div", { class: "choices", role: "group", "aria-label": name2, children: choices3.map(({ value, label: label3 }) => a("button", { type: "button", "aria-pressed": value === current, onClick: () => choose(value), children: label3 }, value)) });
 }
 
 // src/ui/row-guard.ts
@@ -5875,16 +6188,16 @@ var Tabs = ({ label: label3, base, tabs, current }) => a("nav", { class: "tabs",
 var AccessTabs = ({ current }) => a(Tabs, { label: text2.pages.access ?? "", base: "/access", current, tabs: [["access", text2.access.credentials], ["sign-on", text2.pages["sign-on"] ?? ""], ["audit", text2.pages.audit ?? "", "/audit"]] });
 
 // src/pages/access/audit.tsx
-var t25 = text2.audit;
+var t27 = text2.audit;
 var TITLE = text2.pages.audit ?? "";
 var LIMIT = 1e3;
 var whole = (value) => a("span", { class: "wraps", title: value, children: value });
 var isAccepted = ({ result }) => result === "OK" || result === "REPEATED";
 function describe(field, action2) {
-  const values = field.old && action2 === "updated" ? `${field.old} → ${field.new || t25.unset}` : field.old || field.new;
+  const values = field.old && action2 === "updated" ? `${field.old} → ${field.new || t27.unset}` : field.old || field.new;
   return values ? `${field.name}: ${values}` : field.name;
 }
-var Changes = ({ record }) => a(Dialog, { title: record.call || t25.changes, onClose: closeDialog, children: [
+var Changes = ({ record }) => a(Dialog, { title: record.call || t27.changes, onClose: closeDialog, children: [
   record.detail && a("p", { children: record.detail }),
   a("ul", { children: record.changes?.map(({ action: action2, kind, name: name2, fields: fields2 }) => a("li", { children: [
     action2,
@@ -5898,17 +6211,17 @@ var Changes = ({ record }) => a(Dialog, { title: record.call || t25.changes, onC
 ] });
 function detailCell(record) {
   const { detail, repeats, changes: changes2 } = record;
-  if (!changes2?.length) return whole([repeats && t25.repeats(repeats), detail].filter(Boolean).join(": "));
-  return a("button", { type: "button", onClick: () => openDialog(a(Changes, { record })), children: t25.changes });
+  if (!changes2?.length) return whole([repeats && t27.repeats(repeats), detail].filter(Boolean).join(": "));
+  return a("button", { type: "button", onClick: () => openDialog(a(Changes, { record })), children: t27.changes });
 }
 var COLUMNS = [
-  { id: "at", name: t25.at, cell: ({ at }) => a(Time, { at }) },
-  { id: "by", name: t25.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
-  { id: "address", name: t25.address, wide: true, cell: ({ address: address2 }) => whole(address2) },
-  { id: "call", name: t25.call, share: 2.6, cell: ({ call }) => whole(call) },
-  { id: "object", name: t25.object, share: 1.5, wide: true, cell: ({ project: project2, object, objectId }) => whole([project2, object || objectId].filter(Boolean).join("/")) },
-  { id: "detail", name: t25.detail, share: 1.3, wide: true, cell: detailCell },
-  { id: "result", name: t25.result, share: 2.3, cell: (row) => a(State, { state: isAccepted(row) ? "done" : "refused", word: row.result?.toLowerCase().replaceAll("_", " ") }) }
+  { id: "at", name: t27.at, cell: ({ at }) => a(Time, { at }) },
+  { id: "by", name: t27.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
+  { id: "address", name: t27.address, wide: true, cell: ({ address: address2 }) => whole(address2) },
+  { id: "call", name: t27.call, share: 2.6, cell: ({ call }) => whole(call) },
+  { id: "object", name: t27.object, share: 1.5, wide: true, cell: ({ project: project2, object, objectId }) => whole([project2, object || objectId].filter(Boolean).join("/")) },
+  { id: "detail", name: t27.detail, share: 1.3, wide: true, cell: detailCell },
+  { id: "result", name: t27.result, share: 2.3, cell: (row) => a(State, { state: isAccepted(row) ? "done" : "refused", word: row.result?.toLowerCase().replaceAll("_", " ") }) }
 ];
 var Audit = () => hasRole("admin") ? a(Records, {}) : a(Heading, { title: TITLE, children: text2.access.adminsOnly });
 function Records() {
@@ -5916,38 +6229,30 @@ function Records() {
   const { periods } = text2.history;
   const period = periods.find(([value2]) => value2 === requested)?.[0] ?? "";
   const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
-  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), by, object, call, refused, since }).filter(([, value2]) => value2));
-  const { value, error, refetch } = useFetch(`/v1/audit?${query}`, { showsError: true });
+  const query2 = new URLSearchParams(Object.entries({ limit: String(LIMIT), by, object, call, refused, since }).filter(([, value2]) => value2));
+  const { value, error, refetch } = useFetch(`/v1/audit?${query2}`, { showsError: true });
   const rows = A(() => [...value?.records ?? []].reverse(), [value]);
-  const field = (id2, value2) => a("input", { type: "search", "aria-label": t25[id2], placeholder: t25[id2], value: value2, onChange: (event) => setQuery({ [id2]: event.currentTarget.value.trim() }) });
+  const field = (id2, value2) => a("input", { type: "search", "aria-label": t27[id2], placeholder: t27[id2], value: value2, onChange: (event) => setQuery({ [id2]: event.currentTarget.value.trim() }) });
   return a($, { children: [
-    a(Heading, { title: TITLE, children: rows.length === LIMIT && t25.cut(LIMIT) }),
+    a(Heading, { title: TITLE, children: rows.length === LIMIT && t27.cut(LIMIT) }),
     a(AccessTabs, { current: "audit" }),
     a("div", { class: "toolbar", children: [
       field("by", by),
       field("object", object),
       field("call", call),
-      a(Choices, { name: t25.result, current: refused, choices: t25.results.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (refused2) => setQuery({ refused: refused2 }) }),
+      a(Choices, { name: t27.result, current: refused, choices: t27.results.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (refused2) => setQuery({ refused: refused2 }) }),
       a(Choices, { name: text2.charts.period, current: period, choices: periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => setQuery({ period: period2 }) }),
-      a("button", { type: "button", onClick: () => refetch(), children: t25.refresh }),
+      a("button", { type: "button", onClick: () => refetch(), children: t27.refresh }),
       a(Command, { line: novacron("audit list", [], { by, object, call, refused: Boolean(refused), since: period, limit: LIMIT }) })
     ] }),
-    value?.silentNodes?.length ? a("p", { class: "message", children: t25.silent(value.silentNodes) }) : null,
-    value?.incompleteChains?.length ? a("p", { class: "message", children: t25.incomplete(value.incompleteChains) }) : null,
-    a(Table, { tall: true, name: TITLE, columns: COLUMNS, rows, id: ({ chain, number: number2 }) => `${chain} ${number2}`, rowLabel: ({ call: call2 = "" }) => call2, empty: value ? a("p", { children: t25.none }) : error === void 0 ? a("p", { children: text2.vms.loading }) : a("p", { class: "wrong", children: errorMessage(error) }) })
+    value?.silentNodes?.length ? a("p", { class: "message", children: t27.silent(value.silentNodes) }) : null,
+    value?.incompleteChains?.length ? a("p", { class: "message", children: t27.incomplete(value.incompleteChains) }) : null,
+    a(Table, { tall: true, name: TITLE, columns: COLUMNS, rows, id: ({ chain, number: number2 }) => `${chain} ${number2}`, rowLabel: ({ call: call2 = "" }) => call2, empty: value ? a("p", { children: t27.none }) : error === void 0 ? a("p", { children: text2.vms.loading }) : a("p", { class: "wrong", children: errorMessage(error) }) })
   ] });
 }
 
-// src/ui/secret.tsx
-var Secret = ({ title: title3, hint, secret, command: command6, file: file2 }) => a(Dialog, { title: title3, onClose: closeDialog, children: [
-  a("p", { children: hint }),
-  a(Command, { line: secret, plain: !command6 }),
-  file2 && a("div", { class: "file", children: a("a", { class: "button", download: file2.name, href: `data:application/json,${encodeURIComponent(file2.content)}`, children: text.form.download(file2.name) }) }),
-  a("div", { class: "buttons", children: a("button", { type: "button", class: "main", onClick: closeDialog, children: text.form.kept }) })
-] });
-
 // src/act/token.tsx
-var t26 = text2.access;
+var t28 = text2.access;
 function createToken(verb2) {
   openDialog(
     a(
@@ -5956,15 +6261,15 @@ function createToken(verb2) {
         title: verb2,
         verb: verb2,
         fields: [
-          { name: "node", label: t26.node, hint: t26.nodeHint },
-          { name: "minutes", label: t26.minutes, kind: "number", value: "15", path: "ttlSeconds" }
+          { name: "node", label: t28.node, hint: t28.nodeHint },
+          { name: "minutes", label: t28.minutes, kind: "number", value: "15", path: "ttlSeconds" }
         ],
         command: ({ node, minutes }) => novacron("token create", [], { node, ttl: `${minutes || 15}m` }),
         run: async ({ node, minutes }) => {
           const created = await change("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
-          return a(Secret, { title: t26.tokenCreated, hint: t26.tokenHint, secret: novacron("join", [created.token]), command: true });
+          return a(Secret, { title: t28.tokenCreated, hint: t28.tokenHint, secret: novacron("join", [created.token]), command: true });
         },
-        children: a("p", { children: t26.tokenEffect })
+        children: a("p", { children: t28.tokenEffect })
       }
     )
   );
@@ -5984,7 +6289,7 @@ function Labels({ labels = {} }) {
 }
 
 // src/pages/access/credentials.tsx
-var t27 = text2.access;
+var t29 = text2.access;
 var DAY = 86400;
 async function accessFile(bearer = "", project2 = "") {
   const { authority, clusterId } = await get("/v1/version");
@@ -6003,16 +6308,18 @@ function rights({ role, group = "", actions: actions2 }) {
 async function create4(values) {
   const { name: name2, project: project2, days, group = "", actions: actions2 } = values;
   const [labels, isGrant] = [fromLines(values.labels), words(actions2).length > 0];
-  if (isGrant && group.trim()) throw ApiError.invalid("only", t27.actionsOrLoad);
-  if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t27.needsActions);
-  const created = await change("POST", "/v1/credentials", { name: name2, ...rights(values), labels, project: project2, ttlSeconds: Number(days || 90) * DAY });
+  if (isGrant && group.trim()) throw ApiError.invalid("only", t29.actionsOrLoad);
+  if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t29.needsActions);
+  const invite = values.invite === "true" || void 0;
+  const created = await change("POST", "/v1/credentials", { name: name2, ...rights(values), labels, project: project2, ttlSeconds: Number(days || 90) * DAY, invite });
+  if (invite) return a(Secret, { title: t29.invitation(name2 ?? ""), hint: t29.invitationHint, secret: created.link ?? "" });
   const content = await accessFile(created.bearer, project2).catch(() => "");
-  return a(Secret, { title: t27.created(name2 ?? ""), hint: group.trim() ? text2.groupActions.onlyCreated : t27.createdHint(dashboardUrl()), secret: created.bearer ?? "", file: content ? { name: `${name2}.json`, content } : void 0 });
+  return a(Secret, { title: t29.created(name2 ?? ""), hint: group.trim() ? text2.groupActions.onlyCreated : t29.createdHint(dashboardUrl()), secret: created.bearer ?? "", file: content ? { name: `${name2}.json`, content } : void 0 });
 }
 function command3(values) {
-  const { name: name2, project: project2, days, labels } = values;
+  const { name: name2, project: project2, days, labels, invite } = values;
   const label3 = Object.entries(fromLines(labels)).map((pair) => pair.join("="));
-  return novacron("credential create", [name2], { ...rights(values), label: label3, project: project2, ttl: `${days || 90}d`, "access-out": `${name2 || "NAME"}.json` });
+  return novacron("credential create", [name2], { ...rights(values), label: label3, project: project2, ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name2 || "NAME"}.json` });
 }
 function NewCredential({ project: first }) {
   const { value } = useFetch("/v1/projects?page.pageSize=1000");
@@ -6021,15 +6328,16 @@ function NewCredential({ project: first }) {
   return a(
     ActionDialog,
     {
-      title: t27.add,
-      verb: t27.add,
+      title: t29.add,
+      verb: t29.add,
       fields: [
         { name: "name", label: text2.columns.name, required: true },
-        { name: "role", label: t27.role, kind: "select", options: t27.roles, value: "viewer" },
-        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t27.whole], ...projects2], value: first || own2 || "" },
-        { name: "days", label: t27.days, kind: "number", value: "90", path: "ttlSeconds" },
-        { name: "actions", label: t27.actions, hint: t27.actionsHint, path: "only" },
-        { name: "labels", label: t27.labels, kind: "pairs", format: PAIRS, hint: t27.labelsHint },
+        { name: "role", label: t29.role, kind: "select", options: t29.roles, value: "viewer" },
+        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t29.whole], ...projects2], value: first || own2 || "" },
+        { name: "days", label: t29.days, kind: "number", value: "90", path: "ttlSeconds" },
+        { name: "invite", label: t29.invite, hint: t29.inviteHint, kind: "check" },
+        { name: "actions", label: t29.actions, hint: t29.actionsHint, path: "only" },
+        { name: "labels", label: t29.labels, kind: "pairs", format: PAIRS, hint: t29.labelsHint },
         { name: "group", label: text2.groupActions.only, hint: text2.groupActions.onlyHint }
       ],
       command: command3,
@@ -6043,35 +6351,40 @@ function revoke({ name: name2 = "", id: id2, project: project2 }) {
     a(
       ActionDialog,
       {
-        title: t27.revokeTitle(name2),
-        verb: t27.revoke,
+        title: t29.revokeTitle(name2),
+        verb: t29.revoke,
         danger: true,
         confirm: name2,
         command: () => novacron("credential revoke", [name2], { project: project2 }),
         run: () => change("POST", urlPath`/v1/credentials/${id2}` + ":revoke"),
-        children: a("p", { children: t27.revokeEffect })
+        children: a("p", { children: t29.revokeEffect })
       }
     )
   );
 }
 var state = ({ revoked, expiresAt }) => revoked ? "revoked" : expiresAt && Date.parse(expiresAt) < Date.now() ? "expired" : "valid";
+function CredentialState({ row }) {
+  if (!row.invitedUntil || state(row) !== "valid") return a(State, { state: state(row) });
+  return Date.parse(row.invitedUntil) < Date.now() ? a(State, { state: "expired", word: t29.invitationExpired }) : a(State, { state: "queued", word: t29.invited });
+}
 var COLUMNS2 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "state", name: text2.columns.state, sortKey: state, cell: (row) => a(State, { state: state(row) }) },
-  { id: "role", name: t27.role, share: 1.5, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? a("span", { title: only3, children: text2.nav.only(only3) }) : role },
-  { id: "labels", name: t27.vmLabels, wide: true, cell: ({ labels }) => a(Labels, { labels }) },
-  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t27.whole },
-  { id: "expires", name: t27.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t27.never },
+  { id: "state", name: text2.columns.state, share: 1.1, sortKey: state, cell: (row) => a(CredentialState, { row }) },
+  { id: "role", name: t29.role, share: 1.5, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? a("span", { title: only3, children: text2.nav.only(only3) }) : role },
+  { id: "labels", name: t29.vmLabels, wide: true, cell: ({ labels }) => a(Labels, { labels }) },
+  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t29.whole },
+  { id: "invited", name: t29.invitedUntil, share: 1.2, wide: true, sortKey: ({ invitedUntil = "" }) => invitedUntil, cell: ({ invitedUntil, revoked }) => !revoked && a(Time, { at: invitedUntil }) },
+  { id: "expires", name: t29.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t29.never },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t27.revoke })
+    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t29.revoke })
   }
 ];
-var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t27.credentials, columns: COLUMNS2, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t27.none }) });
+var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t29.credentials, columns: COLUMNS2, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t29.none }) });
 
 // src/pages/access/page.tsx
-var t28 = text2.access;
+var t30 = text2.access;
 function Access() {
   const { value, error } = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"], showsError: true });
   if (!hasRole("admin")) return a(Heading, { title: text2.pages.access ?? "", children: a(OwnCredential, {}) });
@@ -6080,13 +6393,13 @@ function Access() {
       Heading,
       {
         title: text2.pages.access ?? "",
-        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t28.add })
+        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t30.add })
       }
     ),
     a(AccessTabs, { current: "access" }),
     error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }),
     a("section", { children: [
-      a("h2", { children: t28.credentials }),
+      a("h2", { children: t30.credentials }),
       a(CredentialTable, { rows: value?.credentials ?? [] }),
       a(Command, { line: novacron("credential list") })
     ] }),
@@ -6099,33 +6412,33 @@ function OwnCredential() {
     Facts,
     {
       of: [
-        [t28.own, own2?.credential],
-        [t28.role, own2?.only ? text2.nav.only(own2.only) : own2?.role],
-        [t28.vmLabels, Object.keys(own2?.labels ?? {}).length > 0 && a(Labels, { labels: own2?.labels })],
-        [text2.columns.project, own2?.project || t28.whole],
-        [t28.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t28.never]
+        [t30.own, own2?.credential],
+        [t30.role, own2?.only ? text2.nav.only(own2.only) : own2?.role],
+        [t30.vmLabels, Object.keys(own2?.labels ?? {}).length > 0 && a(Labels, { labels: own2?.labels })],
+        [text2.columns.project, own2?.project || t30.whole],
+        [t30.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t30.never]
       ]
     }
   );
 }
 var TOKENS = [
-  { id: "node", name: t28.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
+  { id: "node", name: t30.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "expires", name: t28.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
+  { id: "expires", name: t30.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t28.revoke })
+    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t30.revoke })
   }
 ];
 function Tokens() {
   const tokens = useFetch("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t28.tokens }),
-      a("button", { type: "button", class: "small", onClick: () => createToken(t28.addToken), children: t28.addToken })
+      a("h2", { children: t30.tokens }),
+      a("button", { type: "button", class: "small", onClick: () => createToken(t30.addToken), children: t30.addToken })
     ] }),
-    a(Table, { secondary: true, name: t28.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t28.noTokens }) })
+    a(Table, { secondary: true, name: t30.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t30.noTokens }) })
   ] });
 }
 
@@ -6133,13 +6446,13 @@ function Tokens() {
 var AdminButton = ({ label: label3, act, danger }) => hasRole("admin", "cluster") ? a("button", { type: "button", class: `small ${danger ? "danger-text" : ""}`, onClick: act, children: label3 }) : null;
 
 // src/pages/access/sign-on.tsx
-var t29 = text2.issuers;
+var t31 = text2.issuers;
 var m = text2.members;
-var addIssuer = () => edit({ kind: "issuer", title: t29.add, verb: t29.add, adjust: { scopes: { placeholder: "profile" }, groupsClaim: { placeholder: "groups" } }, children: a("p", { children: t29.addEffect(`${dashboardUrl()}signed-in`) }) });
-var changeIssuer = (issuer) => edit({ kind: "issuer", object: issuer, title: t29.changeTitle(issuer.name ?? "") });
+var addIssuer = () => edit({ kind: "issuer", title: t31.add, verb: t31.add, adjust: { scopes: { placeholder: "profile" }, groupsClaim: { placeholder: "groups" } }, children: a("p", { children: t31.addEffect(`${dashboardUrl()}signed-in`) }) });
+var changeIssuer = (issuer) => edit({ kind: "issuer", object: issuer, title: t31.changeTitle(issuer.name ?? "") });
 function deleteIssuer({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t29.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("issuer delete", [name2]), run: () => change("DELETE", urlPath`/v1/issuers/${name2}`), children: a("p", { children: t29.deleteEffect }) })
+    a(ActionDialog, { title: t31.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("issuer delete", [name2]), run: () => change("DELETE", urlPath`/v1/issuers/${name2}`), children: a("p", { children: t31.deleteEffect }) })
   );
 }
 var ACTIONS = { show: String, parse: (typed) => words(typed).join() };
@@ -6163,8 +6476,8 @@ function removeMember(member) {
 }
 var ISSUERS = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "url", name: t29.url, share: 2.5, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
-  { id: "client", name: t29.clientId, wide: true, cell: ({ clientId }) => clientId },
+  { id: "url", name: t31.url, share: 2.5, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
+  { id: "client", name: t31.clientId, wide: true, cell: ({ clientId }) => clientId },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -6200,11 +6513,11 @@ function SignOn() {
     a(AccessTabs, { current: "sign-on" }),
     seesCluster() && a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t29.title }),
-        a(ActionGroup, { children: a(AdminButton, { label: t29.add, act: addIssuer }) })
+        a("h2", { children: t31.title }),
+        a(ActionGroup, { children: a(AdminButton, { label: t31.add, act: addIssuer }) })
       ] }),
-      a("p", { class: "hint", children: t29.what }),
-      a(Table, { secondary: true, name: t29.title, columns: ISSUERS, rows: issuers ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: issuers && a("p", { children: t29.none }) }),
+      a("p", { class: "hint", children: t31.what }),
+      a(Table, { secondary: true, name: t31.title, columns: ISSUERS, rows: issuers ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: issuers && a("p", { children: t31.none }) }),
       a(Command, { line: novacron("issuer list") })
     ] }),
     a("section", { children: [
@@ -6220,11 +6533,11 @@ function SignOn() {
 }
 
 // src/pages/advice/data.ts
-var t30 = text2.advice;
+var t32 = text2.advice;
 var CENT_MICROS = 1e4;
 var usePlan = () => useFetch("/v1/advice?page.pageSize=1", { kinds: ["advice", "advice plan"], pollMs: 6e4 }).value;
-var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t30.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
-var planBound = ({ boundMicrosPerMonth }) => Number(boundMicrosPerMonth ?? 0) >= CENT_MICROS ? t30.bound(roundMoney(boundMicrosPerMonth)) : "";
+var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t32.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
+var planBound = ({ boundMicrosPerMonth }) => Number(boundMicrosPerMonth ?? 0) >= CENT_MICROS ? t32.bound(roundMoney(boundMicrosPerMonth)) : "";
 var subjectOf = ({ vm, host }) => vm || host || "";
 var total = (rows, field) => rows.reduce((sum2, row) => sum2 + Number(row[field] ?? 0), 0);
 var isRunning = ({ status: status2 }) => status2 === "applying" || status2 === "undoing";
@@ -6232,7 +6545,7 @@ var canDismiss = ({ status: status2 }) => status2 === "proposed" || status2 === 
 var canApply = (row) => !row.outOfDate && row.kind !== "migrate" && (canDismiss(row) || row.status === "dismissed");
 
 // src/pages/advice/cells.tsx
-var t31 = text2.advice;
+var t33 = text2.advice;
 var ICONS = {
   proposed: "info",
   scheduled: "queued",
@@ -6243,8 +6556,8 @@ var ICONS = {
   dismissed: "silenced",
   failed: "failed"
 };
-var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t31.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
-var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t31.disruptions[disruption] }) : a($, { children: t31.disruptions[disruption] });
+var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t33.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
+var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t33.disruptions[disruption] }) : a($, { children: t33.disruptions[disruption] });
 function Change2({ of: of2, details: details2 }) {
   const below2 = [of2.project, ...details2].filter(Boolean).join(" · ");
   return a("div", { class: "two-lines", children: [
@@ -6258,7 +6571,7 @@ function Change2({ of: of2, details: details2 }) {
 }
 
 // src/pages/advice/policy.tsx
-var t32 = text2.advicePolicy;
+var t34 = text2.advicePolicy;
 function atItsField(error) {
   const problem = error instanceof ApiError ? error.fields["advice.window"] : void 0;
   return problem?.includes("no time zone") ? ApiError.invalid("advice.timeZone", problem) : error;
@@ -6267,23 +6580,23 @@ function changePolicy(project2) {
   edit({
     kind: "project",
     object: project2,
-    title: t32.title(project2.name),
+    title: t34.title(project2.name),
     only: (path15) => path15.startsWith("advice."),
-    adjust: { "advice.dailyPercent": { format: [/^([1-9]\d?|100)$/, t32.shareFormat] }, "advice.timeZone": { when: (values) => Boolean(values["advice.window"]?.trim()) } },
+    adjust: { "advice.dailyPercent": { format: [/^([1-9]\d?|100)$/, t34.shareFormat] }, "advice.timeZone": { when: (values) => Boolean(values["advice.window"]?.trim()) } },
     explain: atItsField,
-    preview: (values) => values["advice.mode"] === "apply" && a("p", { class: "message", children: t32.effect }),
-    children: project2.advice?.paused && a("p", { children: t32.pausedEffect })
+    preview: (values) => values["advice.mode"] === "apply" && a("p", { class: "message", children: t34.effect }),
+    children: project2.advice?.paused && a("p", { children: t34.pausedEffect })
   });
 }
 var resume = (project2) => reportFailure(sendChange(patch("project", project2, { "advice.mode": project2.advice?.mode })));
 var Actions = ({ project: project2 }) => a($, { children: [
-  project2.advice?.paused && a(AdminButton, { label: t32.resume, act: () => resume(project2) }),
-  a(AdminButton, { label: t32.change, act: () => changePolicy(project2) })
+  project2.advice?.paused && a(AdminButton, { label: t34.resume, act: () => resume(project2) }),
+  a(AdminButton, { label: t34.change, act: () => changePolicy(project2) })
 ] });
 var FACTS = [
-  { id: "mode", name: t32.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t32.paused }) : t32.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
-  { id: "window", name: t32.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t32.quietHour },
-  { id: "share", name: t32.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
+  { id: "mode", name: t34.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t34.paused }) : t34.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
+  { id: "window", name: t34.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t34.quietHour },
+  { id: "share", name: t34.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
 ];
 var COLUMNS3 = [
   { id: "name", name: text2.columns.project, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => a("a", { href: urlPath`/projects/${name2}`, children: name2 }) },
@@ -6291,44 +6604,44 @@ var COLUMNS3 = [
   { id: "actions", name: text2.operations.actions, share: 1.2, cell: (row) => a(Actions, { project: row }) }
 ];
 var Policies = ({ projects: projects2 }) => a("section", { children: [
-  a("h2", { children: t32.section }),
-  a("p", { class: "hint", children: t32.what }),
-  a(Table, { secondary: true, name: t32.section, columns: COLUMNS3, rows: projects2, id: ({ name: name2 }) => name2, order: "name" })
+  a("h2", { children: t34.section }),
+  a("p", { class: "hint", children: t34.what }),
+  a(Table, { secondary: true, name: t34.section, columns: COLUMNS3, rows: projects2, id: ({ name: name2 }) => name2, order: "name" })
 ] });
 var PolicySection = ({ project: project2 }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project2.name}`, children: t32.section }) }),
+    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project2.name}`, children: t34.section }) }),
     a(ActionGroup, { children: a(Actions, { project: project2 }) })
   ] }),
   a(Facts, { of: FACTS.map(({ name: name2, cell }) => [name2, cell(project2)]) })
 ] });
 
 // src/pages/cost/budget.tsx
-var t33 = text2.budgets;
+var t35 = text2.budgets;
 var ownerOf = ({ project: project2, provider }) => project2 || provider || "";
 var ownerPath = (budget2) => budget2.project ? urlPath`/projects/${budget2.project}` : urlPath`/providers/${budget2.provider}`;
 function changeBudget(budget2) {
   edit({
     kind: budget2.project ? "project" : "provider",
     object: { name: ownerOf(budget2), budget: budget2 },
-    title: t33.title(ownerOf(budget2)),
+    title: t35.title(ownerOf(budget2)),
     only: (path15) => path15 === "budget.budgetMicros",
-    adjust: { "budget.budgetMicros": moneyField(t33.format) },
+    adjust: { "budget.budgetMicros": moneyField(t35.format) },
     children: a("p", { children: [
-      t33.taken,
+      t35.committed,
       ": ",
-      t33.until(money(budget2.takenMicros), lastDay(budget2.month)),
+      t35.until(money(budget2.takenMicros), lastDay(budget2.month)),
       ". ",
-      t33.effect
+      t35.effect
     ] })
   });
 }
-var ChangeBudget = ({ budget: budget2 }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget2), children: t33.change }) : null;
+var ChangeBudget = ({ budget: budget2 }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget2), children: t35.change }) : null;
 function BudgetBar({ budget: budget2 }) {
-  if (budget2?.budgetMicros === void 0) return a("small", { children: t33.none });
+  if (budget2?.budgetMicros === void 0) return a("small", { children: t35.none });
   const [limit, spent2, taken2] = [Number(budget2.budgetMicros), Number(budget2.spentMicros ?? 0), Number(budget2.takenMicros ?? 0)];
   const parts = { spent: Math.min(spent2, limit), taken: Math.min(taken2, limit) - Math.min(spent2, limit), over: taken2 - limit };
-  const label3 = t33.bar(money(spent2), money(taken2), money(limit));
+  const label3 = t35.bar(money(spent2), money(taken2), money(limit));
   return a("span", { class: "budget", role: "img", "aria-label": label3, title: label3, children: Object.entries(parts).map(([style, amount4]) => amount4 > 0 && a("span", { class: style, style: { width: `${100 * amount4 / Math.max(limit, taken2)}%` } }, style)) });
 }
 function BudgetSection({ budget: budget2, costLabel }) {
@@ -6336,19 +6649,19 @@ function BudgetSection({ budget: budget2, costLabel }) {
   const limited = budget2.budgetMicros !== void 0;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t33.section }),
-      a(ActionGroup, { children: a(AdminButton, { label: t33.change, act: () => changeBudget(budget2) }) })
+      a("h2", { children: t35.section }),
+      a(ActionGroup, { children: a(AdminButton, { label: t35.change, act: () => changeBudget(budget2) }) })
     ] }),
     a(
       Facts,
       {
         of: [
-          [t33.field, limited ? money(budget2.budgetMicros) : t33.none],
-          [t33.share, limited && a(BudgetBar, { budget: budget2 })],
-          [t33.spent, money(budget2.spentMicros)],
-          [t33.taken, t33.until(money(budget2.takenMicros), lastDay(budget2.month))],
-          [t33.next, money(budget2.takenNextMonthMicros)],
-          [t33.label, costLabel]
+          [t35.field, limited ? money(budget2.budgetMicros) : t35.none],
+          [t35.share, limited && a(BudgetBar, { budget: budget2 })],
+          [t35.spent, money(budget2.spentMicros)],
+          [t35.committed, t35.until(money(budget2.takenMicros), lastDay(budget2.month))],
+          [t35.next, money(budget2.takenNextMonthMicros)],
+          [t35.label, costLabel]
         ]
       }
     )
@@ -6356,7 +6669,7 @@ function BudgetSection({ budget: budget2, costLabel }) {
 }
 
 // src/pages/cost/budgets.tsx
-var t34 = text2.budgets;
+var t36 = text2.budgets;
 var useProjects2 = () => useFetch("/v1/projects?page.pageSize=1000", REFRESH).value?.projects ?? [];
 var useProviders2 = () => useFetch(session.get()?.project ? void 0 : "/v1/providers?page.pageSize=1000", REFRESH).value?.providers ?? [];
 var budgetsOf = (owners) => owners.flatMap(({ budget: budget2 }) => budget2 ?? []);
@@ -6370,18 +6683,18 @@ var amount = (id2, name2) => ({
 });
 var COLUMNS4 = [
   { id: "name", name: text2.columns.name, share: 1.2, sortKey: ownerOf, cell: (row) => a("a", { href: ownerPath(row), children: ownerOf(row) }) },
-  amount("spentMicros", t34.spent),
-  amount("takenMicros", t34.taken),
-  amount("takenNextMonthMicros", t34.next),
-  { id: "share", name: t34.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
-  { id: "budget", name: t34.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
+  amount("spentMicros", t36.spent),
+  amount("takenMicros", t36.committed),
+  amount("takenNextMonthMicros", t36.next),
+  { id: "share", name: t36.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
+  { id: "budget", name: t36.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
   { id: "actions", name: text2.operations.actions, share: 0.7, cell: (row) => a(AdminButton, { label: text2.vm.change, act: () => changeBudget(row) }) }
 ];
 function Budgets() {
   const projects2 = useProjects2();
   const owners = { projects: budgetsOf(projects2), providers: budgetsOf(useProviders2()) };
   return a($, { children: [
-    a("p", { class: "hint lead", children: t34.what }),
+    a("p", { class: "hint lead", children: t36.what }),
     Object.entries(owners).map(
       ([id2, rows]) => rows.length > 0 && a("section", { children: [
         a("h2", { children: text2.pages[id2] }),
@@ -6393,12 +6706,12 @@ function Budgets() {
 }
 
 // src/act/advice.tsx
-var t35 = text2.advice;
+var t37 = text2.advice;
 var IDS_MAX = 50;
 var path4 = ({ id: id2 }) => urlPath`/v1/advice/${id2}`;
 var losesDisks = ({ disruption }) => disruption === "new-disks";
 var only = (rows) => rows.length === 1 ? rows[0] : void 0;
-var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t35.subject(rows.map(subjectOf).join()) : t35.changes(rows.length)}`;
+var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t37.subject(rows.map(subjectOf).join()) : t37.changes(rows.length)}`;
 var ids = (rows) => rows.map(({ id: id2 }) => id2);
 async function send3(verb2, rows, request2) {
   const row = only(rows);
@@ -6410,14 +6723,14 @@ var follow3 = (verb2, row, goal) => followObject(label2(verb2, [row]), path4(row
 function diskLoss(rows) {
   const names = rows.filter(losesDisks).map(subjectOf);
   const danger = names.length > 0;
-  return { danger, confirm: names.length > 1 ? t35.loseDisks : names[0], children: danger && a("p", { class: "message", children: t35.losesDisks(names) }) };
+  return { danger, confirm: names.length > 1 ? t37.loseDisks : names[0], children: danger && a("p", { class: "message", children: t37.losesDisks(names) }) };
 }
 function timeOf({ vm, quietHour = 0 }, when) {
-  if (!vm || when === "now") return t35.now;
-  return when === "window" ? t35.inWindow : t35.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
+  if (!vm || when === "now") return t37.now;
+  return when === "window" ? t37.inWindow : t37.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
 }
-var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t35.changes(rows.length), children: a("table", { class: "plain", children: [
-  a("thead", { children: a("tr", { children: [text2.columns.name, t35.change, t35.notice, t35.when].map((name2) => a("th", { children: name2 }, name2)) }) }),
+var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t37.changes(rows.length), children: a("table", { class: "plain", children: [
+  a("thead", { children: a("tr", { children: [text2.columns.name, t37.change, t37.notice, t37.when].map((name2) => a("th", { children: name2 }, name2)) }) }),
   a("tbody", { children: rows.map((row) => a("tr", { children: [
     a("td", { children: subjectOf(row) }),
     a("td", { children: row.change }),
@@ -6430,31 +6743,31 @@ function Apply({ selected }) {
   const rows = selected.filter(canApply);
   const ofVms = rows.filter(({ vm }) => vm);
   const withWindow = new Set(useProjects2().flatMap(({ name: name2, advice }) => advice?.window ? name2 : []));
-  const options = Object.entries(t35.times).filter(([when]) => when !== "window" || ofVms.every(({ project: project2 = "" }) => withWindow.has(project2)));
+  const options = Object.entries(t37.times).filter(([when]) => when !== "window" || ofVms.every(({ project: project2 = "" }) => withWindow.has(project2)));
   const [loss, once] = [diskLoss(rows), total(rows, "oneTimeMicros")];
   const run = async ({ when = "now" }) => {
     const request2 = (row2) => change("POST", `${path4(row2)}:apply`, { when, loseDisks: losesDisks(row2) });
     const row = only(rows);
-    if (!row || when !== "now") return send3(when === "now" ? t35.begin : t35.schedule, rows, request2);
+    if (!row || when !== "now") return send3(when === "now" ? t37.begin : t37.schedule, rows, request2);
     await request2(row);
-    follow3(t35.apply, row, "applied");
+    follow3(t37.apply, row, "applied");
   };
   return a(
     ActionDialog,
     {
       ...loss,
       large: true,
-      title: `${label2(t35.apply, rows)}?`,
-      verb: t35.apply,
-      fields: ofVms.length ? [{ name: "when", label: t35.when, kind: "select", options, value: "quiet-hour" }] : [],
+      title: `${label2(t37.apply, rows)}?`,
+      verb: t37.apply,
+      fields: ofVms.length ? [{ name: "when", label: t37.when, kind: "select", options, value: "quiet-hour" }] : [],
       preview: ({ when = "now" }) => a(Timetable, { rows, when }),
       command: rows.length > IDS_MAX ? void 0 : ({ when }) => novacron("advice apply", ids(rows), { when, "lose-disks": loss.danger }),
       run,
       children: [
         a("p", { children: [
-          t35.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
+          t37.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
           " ",
-          selected.length > rows.length && t35.skipped(selected.length - rows.length)
+          selected.length > rows.length && t37.skipped(selected.length - rows.length)
         ] }),
         loss.children
       ]
@@ -6462,23 +6775,23 @@ function Apply({ selected }) {
   );
 }
 function dismissAdvice(rows) {
-  const run = () => send3(t35.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
+  const run = () => send3(t37.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
   openDialog(
-    a(ActionDialog, { title: `${label2(t35.dismiss, rows)}?`, verb: t35.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t35.dismissEffect }) })
+    a(ActionDialog, { title: `${label2(t37.dismiss, rows)}?`, verb: t37.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t37.dismissEffect }) })
   );
 }
 function undoAdvice(row) {
   const loss = diskLoss([row]);
   const run = async () => {
     await change("POST", `${path4(row)}:undo`, { loseDisks: loss.danger });
-    follow3(t35.undo, row, "undone");
+    follow3(t37.undo, row, "undone");
   };
   openDialog(
-    a(ActionDialog, { ...loss, title: `${label2(t35.undo, [row])}?`, verb: t35.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
+    a(ActionDialog, { ...loss, title: `${label2(t37.undo, [row])}?`, verb: t37.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
       a("p", { children: [
-        t35.undoEffect(row.change),
+        t37.undoEffect(row.change),
         " ",
-        t35.undoNow(t35.disruptions[row.disruption])
+        t37.undoNow(t37.disruptions[row.disruption])
       ] }),
       loss.children
     ] })
@@ -6531,23 +6844,23 @@ function toggle2(filter, field, value) {
 }
 
 // src/ui/candidates.tsx
-var t36 = text.candidates;
+var t38 = text.candidates;
 var zonesOf = (hosts3) => new Set(hosts3.filter(isZone).map(({ name: name2 }) => name2));
 function useCandidates(all, rents2) {
   const zones = zonesOf(useRows(hosts));
   return all.filter(({ host, here }) => rents2 || here || !zones.has(host));
 }
-function explainReason(reason2, host) {
-  const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
+function explainReason(reason2, verdict2) {
+  const [cpus, all] = [Number(verdict2.bookableCpuMillicores ?? 0), Number(verdict2.bookableMemoryMib ?? 0)];
   const free = /^without enough cpu \(([^;)]+)/.exec(reason2)?.[1];
   if (free) return free;
-  if (reason2 === "without enough cpu" && cpus) return t36.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason2 === "without enough memory" && all) return t36.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  if (reason2 === "without enough cpu" && cpus) return t38.cpus(decimal(Number(verdict2.freeCpuMillicores ?? 0) / 1e3), decimal(cpus / 1e3));
+  if (reason2 === "without enough memory" && all) return t38.memory(mib(verdict2.freeMemoryMib), mib(all));
   return reason2;
 }
 var DETAILS = [
-  [t36.country, ({ country }) => country],
-  [t36.latency, ({ latencyMs }) => roundTrips(latencyMs)],
+  [t38.country, ({ country }) => country],
+  [t38.latency, ({ latencyMs }) => roundTrips(latencyMs)],
   [text.columns.month, ({ costMicrosPerHour }) => costMicrosPerHour && monthly(costMicrosPerHour)]
 ];
 function Candidates({ hosts: hosts3, chosen }) {
@@ -6557,9 +6870,9 @@ function Candidates({ hosts: hosts3, chosen }) {
   return a("table", { class: "plain verdicts", children: [
     a("thead", { children: a("tr", { children: [
       a("th", { children: text.columns.host }),
-      a("th", { children: t36.free }),
+      a("th", { children: t38.free }),
       details2.map(([name2]) => a("th", { class: "wide", children: name2 }, name2)),
-      a("th", { children: t36.verdict })
+      a("th", { children: t38.verdict })
     ] }) }),
     a("tbody", { children: hosts3.map((row) => a("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
       a("td", { children: a("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
@@ -6571,10 +6884,10 @@ function Candidates({ hosts: hosts3, chosen }) {
       a("td", { children: [
         a(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
-        row.here ? t36.here : row.host === chosen ? t36.chosen : row.fits ? t36.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, hostNamed(row.host))).join("; ")),
+        row.here ? t38.here : row.host === chosen ? t38.chosen : row.fits ? t38.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, row)).join("; ")),
         row.rental && a("small", { children: [
           " ",
-          t36.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
+          t38.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
         ] })
       ] })
     ] }, row.host)) })
@@ -6582,38 +6895,38 @@ function Candidates({ hosts: hosts3, chosen }) {
 }
 
 // src/pages/advice/why.tsx
-var t37 = text2.advice;
-var size = (of2) => of2 && t37.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
+var t39 = text2.advice;
+var size = (of2) => of2 && t39.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
 function Places({ vm }) {
   const { value } = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}:explain`);
   return a($, { children: [
-    a("h3", { children: t37.places }),
-    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t37.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
+    a("h3", { children: t39.places }),
+    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t39.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
   ] });
 }
 function explainAdvice(row) {
   const vm = vmNamed(row.project, row.vm);
   openDialog(
-    a(ActionDialog, { large: true, title: t37.whyTitle(subjectOf(row)), verb: t37.why, command: () => row.command || novacron("advice get", [row.id]), children: [
+    a(ActionDialog, { large: true, title: t39.whyTitle(subjectOf(row)), verb: t39.why, command: () => row.command || novacron("advice get", [row.id]), children: [
       a(
         Facts,
         {
           of: [
-            [t37.change, row.change],
-            [t37.reason, formatMessage(row.reason)],
-            [t37.before, size(row.before)],
-            [t37.after, size(row.after)],
-            [t37.moves, row.moves?.map(({ project: project2, vm: vm2, to }) => text2.history.arrow(`${project2}/${vm2}`, to)).join(", ")],
-            [t37.saves, money(row.savesMicrosPerMonth)],
-            [t37.once, row.oneTimeMicros && money(row.oneTimeMicros)],
-            [t37.notice, a(Disruption, { of: row })],
-            [t37.runnerUp, row.runnerUp],
+            [t39.change, row.change],
+            [t39.reason, formatMessage(row.reason)],
+            [t39.before, size(row.before)],
+            [t39.after, size(row.after)],
+            [t39.moves, row.moves?.map(({ project: project2, vm: vm2, to }) => text2.history.arrow(`${project2}/${vm2}`, to)).join(", ")],
+            [t39.saves, money(row.savesMicrosPerMonth)],
+            [t39.once, row.oneTimeMicros && money(row.oneTimeMicros)],
+            [t39.notice, a(Disruption, { of: row })],
+            [t39.runnerUp, row.runnerUp],
             [text2.columns.state, a($, { children: [
               a(Status, { of: row }),
               " ",
               formatMessage(row.message)
             ] })],
-            [t37.automatic, row.automatic && text2.vm.yes]
+            [t39.automatic, row.automatic && text2.vm.yes]
           ]
         }
       ),
@@ -6623,27 +6936,27 @@ function explainAdvice(row) {
 }
 
 // src/pages/advice/page.tsx
-var t38 = text2.advice;
+var t40 = text2.advice;
 var TITLE2 = text2.cost.parts.advice;
 var mayAct = ({ kind }) => hasRole(kind === "empty-host" ? "admin" : "operator");
 var isOpen2 = (row) => canDismiss(row) || isRunning(row);
 var button = (label3, style, act) => a("button", { type: "button", class: style, onClick: act, children: label3 }, label3);
 var amount2 = (id2, name2) => ({ id: id2, name: name2, number: true, descending: true, sortKey: (row) => Number(row[id2] ?? 0) });
 var COLUMNS5 = [
-  { id: "change", name: t38.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t38.runnerUp}: ${row.runnerUp}`] }) },
-  { ...amount2("savesMicrosPerMonth", t38.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
-  { ...amount2("oneTimeMicros", t38.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
-  { id: "notice", name: t38.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
+  { id: "change", name: t40.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t40.runnerUp}: ${row.runnerUp}`] }) },
+  { ...amount2("savesMicrosPerMonth", t40.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
+  { ...amount2("oneTimeMicros", t40.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
+  { id: "notice", name: t40.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
   { id: "state", name: text2.columns.state, share: 1.15, wide: true, sortKey: ({ status: status2 }) => status2, cell: (row) => a(Status, { of: row }) },
-  { id: "since", name: t38.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
+  { id: "since", name: t40.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.15,
     cell: (row) => [
-      mayAct(row) && canApply(row) && button(t38.apply, "small", () => applyAdvice([row])),
-      mayAct(row) && row.status === "applied" && button(t38.undo, "small", () => undoAdvice(row)),
-      button(t38.why, "small", () => explainAdvice(row))
+      mayAct(row) && canApply(row) && button(t40.apply, "small", () => applyAdvice([row])),
+      mayAct(row) && row.status === "applied" && button(t40.undo, "small", () => undoAdvice(row)),
+      button(t40.why, "small", () => explainAdvice(row))
     ]
   }
 ];
@@ -6660,7 +6973,7 @@ function AdvicePage() {
     a(PlanHeading, { plan: plan2 }),
     a(CostTabs, { current: "advice", plan: plan2 }),
     all.length > 0 && a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t38.filter }),
+      a(Filter, { label: t40.filter }),
       picked.length > 0 && a(Selected, { rows: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       !terms2.length && a(Command, { line: novacron("advice list", [], { all: earlier.length > 0 }) })
     ] }),
@@ -6668,33 +6981,33 @@ function AdvicePage() {
     all.length > 0 && !rows.length && a("p", { class: "nothing", children: text2.vms.none }),
     a("p", { class: "hint lead below", children: [
       plan2?.notes?.map((note) => `${formatMessage(note)}. `),
-      t38.policyHint[0],
+      t40.policyHint[0],
       a("a", { href: "/cost/budgets", children: text2.pages.budgets }),
-      t38.policyHint[1]
+      t40.policyHint[1]
     ] }),
     earlier.length > 0 && a("section", { children: [
-      a("h2", { children: t38.earlier }),
-      a(Table, { secondary: true, name: t38.earlier, columns: COLUMNS5, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
+      a("h2", { children: t40.earlier }),
+      a(Table, { secondary: true, name: t40.earlier, columns: COLUMNS5, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
     ] })
   ] });
 }
 function PlanHeading({ plan: plan2 }) {
   useSources(now);
-  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t38.calculating : t38.calculate });
+  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t40.calculating : t40.calculate });
   return a("div", { class: "verdict", children: [
-    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE2, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t38.calculated(ago(plan2.calculatedAt))}` : t38.notCalculated }),
+    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE2, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t40.calculated(ago(plan2.calculatedAt))}` : t40.notCalculated }),
     a(ActionGroup, { children: calculate })
   ] });
 }
 var Selected = ({ rows, clear }) => a(ActionGroup, { class: "selected", label: text2.vms.selected(rows.length), children: [
-  a("b", { children: t38.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
-  rows.some(canApply) && button(t38.applyMany, "main", () => applyAdvice(rows)),
-  rows.some(canDismiss) && button(t38.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
+  a("b", { children: t40.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
+  rows.some(canApply) && button(t40.applyMany, "main", () => applyAdvice(rows)),
+  rows.some(canDismiss) && button(t40.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
   button(text2.vms.clear, "quiet", clear)
 ] });
 
 // src/pages/advice/savings.tsx
-var t39 = text2.savings;
+var t41 = text2.savings;
 var TITLE3 = text2.cost.parts.savings;
 var POLL_MS3 = 6e4;
 var HALF_CENT_MICROS = 5e3;
@@ -6703,57 +7016,57 @@ var COLUMNS6 = [
   { id: "change", name: text2.advice.change, share: 3.4, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.provider, row.region] }) },
   { id: "since", name: text2.advice.since, wide: true, sortKey: ({ startedAt }) => startedAt, cell: ({ startedAt }) => a(Time, { at: startedAt }) },
   // The last prices of an ended saving may be those of a stopped machine.
-  { id: "before", name: t39.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
-  { id: "after", name: t39.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
-  { id: "saved", name: t39.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
-  { id: "ended", name: t39.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
+  { id: "before", name: t41.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
+  { id: "after", name: t41.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
+  { id: "saved", name: t41.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
+  { id: "ended", name: t41.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
     endReason,
     " ",
     a(Time, { at: endedAt })
   ] }) }
 ];
 var MONTHS = [
-  { id: "month", name: t39.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
-  { id: "saved", name: t39.saved, number: true, cell: (row) => money(saved(row)) },
-  { id: "cost", name: t39.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
-  { id: "hours", name: t39.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
-  { id: "unit", name: t39.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
+  { id: "month", name: t41.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
+  { id: "saved", name: t41.saved, number: true, cell: (row) => money(saved(row)) },
+  { id: "cost", name: t41.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
+  { id: "hours", name: t41.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
+  { id: "unit", name: t41.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
 ];
-var headline = (micros2) => micros2 < 0 ? t39.loss(roundMoney(-micros2)) : t39.title(roundMoney(micros2));
+var headline = (micros2) => micros2 < 0 ? t41.loss(roundMoney(-micros2)) : t41.title(roundMoney(micros2));
 function SavingsPage() {
   const sums = useFetch("/v1/savings?page.pageSize=1", { kinds: ["advice"], minIntervalMs: 3e3, pollMs: POLL_MS3 }).value;
   const rows = useList("/v1/savings?page.pageSize=1000", "savings", ["advice"], POLL_MS3);
   return a("div", { class: "cost", children: [
-    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE3, children: t39.about }) }),
+    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE3, children: t41.about }) }),
     a(CostTabs, { current: "savings", plan: usePlan() }),
-    a(Table, { secondary: true, name: t39.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
+    a(Table, { secondary: true, name: t41.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
     a("section", { children: [
       a("h2", { children: TITLE3 }),
-      a(Table, { name: TITLE3, columns: COLUMNS6, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t39.none : text2.vms.loading }) }),
+      a(Table, { name: TITLE3, columns: COLUMNS6, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t41.none : text2.vms.loading }) }),
       a(Command, { line: novacron("advice savings") })
     ] })
   ] });
 }
 
 // src/act/alert-rule.tsx
-var t40 = text.alerts;
+var t42 = text.alerts;
 function meaningOf(signal = "") {
   const found = SIGNALS[signal];
-  return found && formatMessage(t40.meaning(found.of, found.value));
+  return found && formatMessage(t42.meaning(found.of, found.value));
 }
-var unitOf = (signal = "") => t40.units[signal.slice(signal.lastIndexOf("-") + 1)];
+var unitOf = (signal = "") => t42.units[signal.slice(signal.lastIndexOf("-") + 1)];
 var FIELDS = {
   signal: { options: Object.keys(SIGNALS).map((signal) => [signal, signal]), hintFor: ({ signal }) => meaningOf(signal) },
   value: { when: ({ test: test2 }) => test2 !== "absent", hintFor: ({ signal }) => unitOf(signal) },
   withinMs: { required: true, when: ({ test: test2 }) => test2 === "rises" }
 };
-var setRule = (rule) => edit({ kind: "alert-rule", object: rule, title: rule ? t40.changeRule(rule.name ?? "") : t40.newRule, adjust: FIELDS, initial: { signal: "vm-down", withinMs: "1h" } });
+var setRule = (rule) => edit({ kind: "alert-rule", object: rule, title: rule ? t42.changeRule(rule.name ?? "") : t42.newRule, adjust: FIELDS, initial: { signal: "vm-down", withinMs: "1h" } });
 function deleteRule({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t40.deleteRule(name2), verb: text.form.delete, danger: true, confirm: name2, command: () => novacron("alert-rule delete", [name2]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name2}`), children: a("p", { children: t40.deleteRuleEffect }) })
+    a(ActionDialog, { title: t42.deleteRule(name2), verb: text.form.delete, danger: true, confirm: name2, command: () => novacron("alert-rule delete", [name2]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name2}`), children: a("p", { children: t42.deleteRuleEffect }) })
   );
 }
-var deleteSilence = ({ name: name2 }) => void change("DELETE", urlPath`/v1/silences/${name2}`).then(() => showNotice(t40.silenceEnded(name2 ?? "")), (error) => showNotice(error.message));
+var deleteSilence = ({ name: name2 }) => void change("DELETE", urlPath`/v1/silences/${name2}`).then(() => showNotice(t42.silenceEnded(name2 ?? "")), (error) => showNotice(error.message));
 
 // src/ui/selector.ts
 function term({ not, field, label: label3, values, compare: compare3 }, names) {
@@ -6764,6 +7077,7 @@ function term({ not, field, label: label3, values, compare: compare3 }, names) {
   const name2 = names[field];
   const lower = value.toLowerCase();
   if (typeof name2 === "function") return not ? void 0 : name2(lower);
+  if (name2 === "phase" && lower === "suspended") return `suspended${not ? "!=" : "="}true`;
   return name2 && `${name2}${not ? "!=" : "="}${lower}`;
 }
 function textAt(row, path15) {
@@ -6787,11 +7101,11 @@ function selector(parts, names, all, shown2) {
 }
 
 // src/act/receiver.tsx
-var t41 = text2.receivers;
+var t43 = text2.receivers;
 var STORED_TOKEN = {
   fields: (token) => [
-    { name: "bearerToken", label: t41.token, kind: "secret", placeholder: text2.editing.withheld, value: token ?? "" },
-    { name: "removesToken", label: t41.removeToken, kind: "check", value: token === "" ? "true" : "" }
+    { name: "bearerToken", label: t43.token, kind: "secret", placeholder: text2.editing.withheld, value: token ?? "" },
+    { name: "removesToken", label: t43.removeToken, kind: "check", value: token === "" ? "true" : "" }
   ],
   read: ({ bearerToken, removesToken }) => bearerToken || (removesToken ? "" : void 0)
 };
@@ -6799,7 +7113,7 @@ function fieldsFor(receiver) {
   const kindOf = (values) => receiver?.kind ?? values.kind ?? "";
   const isMail = (values) => kindOf(values) === "mail";
   return {
-    url: { required: !receiver, hintFor: (values) => t41.urlHints[kindOf(values)] },
+    url: { required: !receiver, hintFor: (values) => t43.urlHints[kindOf(values)] },
     from: { when: isMail, required: true },
     to: { when: isMail, required: true },
     user: { when: isMail },
@@ -6808,18 +7122,18 @@ function fieldsFor(receiver) {
     caPem: { codec: FILE }
   };
 }
-var createReceiver = () => edit({ kind: "receiver", title: t41.add, verb: t41.create, adjust: fieldsFor() });
-var changeReceiver = (receiver) => edit({ kind: "receiver", object: receiver, title: t41.change(receiver.name), adjust: fieldsFor(receiver), children: a("p", { children: t41.server(receiver.server) }) });
+var createReceiver = () => edit({ kind: "receiver", title: t43.add, verb: t43.create, adjust: fieldsFor() });
+var changeReceiver = (receiver) => edit({ kind: "receiver", object: receiver, title: t43.change(receiver.name), adjust: fieldsFor(receiver), children: a("p", { children: t43.server(receiver.server) }) });
 function deleteReceiver({ name: name2 }) {
   openDialog(
-    a(ActionDialog, { title: t41.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("receiver delete", [name2]), run: () => change("DELETE", urlPath`/v1/receivers/${name2}`), children: a("p", { children: t41.deleteEffect }) })
+    a(ActionDialog, { title: t43.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("receiver delete", [name2]), run: () => change("DELETE", urlPath`/v1/receivers/${name2}`), children: a("p", { children: t43.deleteEffect }) })
   );
 }
 
 // src/pages/alerts/receivers.tsx
-var t42 = text2.receivers;
+var t44 = text2.receivers;
 var Actions2 = ({ receiver }) => a("span", { class: "actions", children: [
-  hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => testReceivers(receiver.name), children: t42.test }),
+  hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => testReceivers(receiver.name), children: t44.test }),
   !receiver.configured && a(AdminButton, { label: text2.vm.change, act: () => changeReceiver(receiver) }),
   !receiver.configured && a(AdminButton, { label: text2.form.delete, act: () => deleteReceiver(receiver), danger: true })
 ] });
@@ -6827,15 +7141,15 @@ var COLUMNS7 = [
   { id: "name", name: text2.columns.name, share: 1.2, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2, configured }) => a($, { children: [
     name2,
     " ",
-    configured && a("small", { children: t42.configured })
+    configured && a("small", { children: t44.configured })
   ] }) },
-  { id: "kind", name: t42.kind, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t42.kinds[kind] ?? kind },
-  { id: "target", name: t42.target, share: 2.6, wide: true, cell: ({ to, server }) => to ? a($, { children: [
+  { id: "kind", name: t44.kind, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t44.kinds[kind] ?? kind },
+  { id: "target", name: t44.target, share: 2.6, wide: true, cell: ({ to, server }) => to ? a($, { children: [
     to.join(", "),
     " ",
     a("small", { children: server })
   ] }) : server },
-  { id: "severity", name: t42.minSeverity, share: 1.2, wide: true, cell: ({ minSeverity }) => a(State, { state: minSeverity }) },
+  { id: "severity", name: t44.minSeverity, share: 1.2, wide: true, cell: ({ minSeverity }) => a(State, { state: minSeverity }) },
   { id: "actions", name: text2.operations.actions, share: 1.8, cell: (receiver) => a(Actions2, { receiver }) }
 ];
 function Receivers() {
@@ -6843,15 +7157,15 @@ function Receivers() {
   const id2 = ({ name: name2, configured }) => configured ? `${name2} configured` : name2;
   return a("section", { class: "annotated", children: [
     a("header", { children: [
-      a("h2", { children: t42.title }),
-      a(AdminButton, { label: t42.add, act: createReceiver })
+      a("h2", { children: t44.title }),
+      a(AdminButton, { label: t44.add, act: createReceiver })
     ] }),
-    a(Table, { secondary: true, wraps: true, name: t42.title, columns: COLUMNS7, rows: value?.receivers ?? [], id: id2, empty: value && a("p", { children: t42.none }) })
+    a(Table, { secondary: true, wraps: true, name: t44.title, columns: COLUMNS7, rows: value?.receivers ?? [], id: id2, empty: value && a("p", { children: t44.none }) })
   ] });
 }
 
 // src/pages/alerts/page.tsx
-var t43 = text2.alerts;
+var t45 = text2.alerts;
 var c = text2.columns;
 function AlertSubject({ alert }) {
   const { of: of2, name: name2, project: project2, severity: severity2 } = alert;
@@ -6868,17 +7182,17 @@ function AlertSubject({ alert }) {
 var SEVERITY_ORDER = { critical: 0, warning: 1, info: 2 };
 var urgency = (alert) => `${alertState(alert)} ${SEVERITY_ORDER[alert.severity]}`;
 var ALERTS = [
-  { id: "about", name: t43.about, share: 1.2, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(AlertSubject, { alert: row }) },
-  { id: "summary", name: t43.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
+  { id: "about", name: t45.about, share: 1.2, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(AlertSubject, { alert: row }) },
+  { id: "summary", name: t45.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
   { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => a(State, { state: alertState(row) }) },
-  { id: "since", name: t43.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
+  { id: "since", name: t45.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.5,
     cell: (row) => row.state !== "resolved" && hasRole("operator", "cluster") && a("span", { class: "actions", children: [
-      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t43.acknowledge }),
-      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t43.silence })
+      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t45.acknowledge }),
+      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t45.silence })
     ] })
   }
 ];
@@ -6897,16 +7211,16 @@ function Alerts() {
       {
         title: text2.pages.alerts ?? "",
         actions: hasRole("operator", "cluster") && a($, { children: [
-          a("button", { type: "button", onClick: () => testReceivers(), children: t43.testReceivers }),
-          a("button", { type: "button", onClick: () => silence(), children: t43.silence })
+          a("button", { type: "button", onClick: () => testReceivers(), children: t45.testReceivers }),
+          a("button", { type: "button", onClick: () => silence(), children: t45.silence })
         ] })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t43.filter }),
+      a(Filter, { label: t45.filter }),
       selected !== void 0 && a(Command, { line: novacron("alert list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, wraps: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t43.none : text2.vms.loading }) }),
+    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, wraps: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t45.none : text2.vms.loading }) }),
     clusterWide && a(Silences, {}),
     clusterWide && a(Receivers, {}),
     clusterWide && a(Rules, {})
@@ -6914,16 +7228,16 @@ function Alerts() {
 }
 var SILENCES = [
   { id: "name", name: c.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "of", name: t43.about, share: 1.5, cell: ({ rule, of: of2, project: project2 }) => [rule, of2, project2].filter(Boolean).join(" · ") || t43.everything },
-  { id: "reason", name: t43.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
-  { id: "author", name: t43.author, wide: true, cell: ({ author }) => author },
-  { id: "until", name: t43.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+  { id: "of", name: t45.about, share: 1.5, cell: ({ rule, of: of2, project: project2 }) => [rule, of2, project2].filter(Boolean).join(" · ") || t45.everything },
+  { id: "reason", name: t45.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
+  { id: "author", name: t45.author, wide: true, cell: ({ author }) => author },
+  { id: "until", name: t45.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (row) => hasRole("operator", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => changeSilence(row), children: text2.vm.change }),
-      a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t43.endSilence })
+      a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t45.endSilence })
     ] })
   }
 ];
@@ -6931,21 +7245,21 @@ function Silences() {
   const rows = useFetch("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
   if (!rows.length) return null;
   return a("section", { children: [
-    a("h2", { children: t43.silences }),
-    a(Table, { secondary: true, wraps: true, name: t43.silences, columns: SILENCES, rows, id: ({ name: name2 = "" }) => name2 })
+    a("h2", { children: t45.silences }),
+    a(Table, { secondary: true, wraps: true, name: t45.silences, columns: SILENCES, rows, id: ({ name: name2 = "" }) => name2 })
   ] });
 }
-var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t43.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
+var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t45.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
 var RULES = [
-  { id: "name", name: t43.rule, share: 1.4, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "condition", name: t43.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
-  { id: "for", name: t43.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
+  { id: "name", name: t45.rule, share: 1.4, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
+  { id: "condition", name: t45.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
+  { id: "for", name: t45.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
   { id: "labels", name: c.labels, wide: true, cell: ({ labels, project: project2 }) => a($, { children: [
     project2,
     " ",
     a(Labels, { labels })
   ] }) },
-  { id: "severity", name: t43.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
+  { id: "severity", name: t45.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -6960,15 +7274,15 @@ function Rules() {
   const rows = useFetch("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t43.rules }),
-      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t43.newRule })
+      a("h2", { children: t45.rules }),
+      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t45.newRule })
     ] }),
-    a(Table, { secondary: true, wraps: true, name: t43.rules, columns: RULES, rows, id: ({ name: name2 = "" }) => name2 })
+    a(Table, { secondary: true, wraps: true, name: t45.rules, columns: RULES, rows, id: ({ name: name2 = "" }) => name2 })
   ] });
 }
 
 // src/act/restore.tsx
-var t44 = text2.restore;
+var t46 = text2.restore;
 var ORIGINAL = "*";
 function restore(which) {
   const open2 = async () => {
@@ -6993,14 +7307,14 @@ function freeName(project2, name2) {
 function fieldsOf2(target, { project: project2, spec, disks: disks2 = [] }, vm, newName, networks2 = []) {
   if (target === "inPlace") return [];
   if (target === "newVm") {
-    const options = [["", t44.noNetwork], [ORIGINAL, t44.originalNetworks], ...asOptions(networks2.map(({ name: name2 }) => name2))];
-    const network = { name: "network", label: t44.network, hint: t44.networkHint, kind: "select", options, path: "onNetwork" };
+    const options = [["", t46.noNetwork], [ORIGINAL, t46.originalNetworks], ...asOptions(networks2.map(({ name: name2 }) => name2))];
+    const network = { name: "network", label: t46.network, hint: t46.networkHint, kind: "select", options, path: "onNetwork" };
     return [{ name: "name", label: text2.columns.name, required: true, value: newName, path: "newVm.name" }, ...spec?.nics ? [network] : []];
   }
   const names = namesIn(project2);
   return [
-    { name: "vm", label: t44.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
-    { name: "disk", label: t44.disks, kind: "select", options: [["", t44.allDisks], ...asOptions(disks2.map(({ name: name2 }) => name2))], path: "disks" }
+    { name: "vm", label: t46.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
+    { name: "disk", label: t46.disks, kind: "select", options: [["", t46.allDisks], ...asOptions(disks2.map(({ name: name2 }) => name2))], path: "disks" }
   ];
 }
 function encode(target, { name: name2, network, vm, disk: disk2 }, project2) {
@@ -7025,18 +7339,18 @@ function Restore({ backups, first }) {
   return a(
     ActionDialog,
     {
-      title: t44.title(vm),
-      verb: t44.verb,
+      title: t46.title(vm),
+      verb: t46.verb,
       large: true,
       danger: target === "inPlace",
       confirm: target === "inPlace" ? vm : void 0,
       fields: fieldsOf2(target, backup, vm, newName, networks2),
       command: (values) => novacron("backup restore", [backup.id], { project: inProject(backup.project), from: store, ...encode(target, values, otherProject)[1] }),
-      run: (values) => begin(t44.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values, otherProject)[0] }),
+      run: (values) => begin(t46.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values, otherProject)[0] }),
       children: [
-        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t44.from, kind: "select", options: stores3.length > 1 ? [["", t44.anyStore], ...asOptions(stores3)] : [["", stores3[0] ?? ""]], current: store, onChange: setStore }) }),
+        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t46.from, kind: "select", options: stores3.length > 1 ? [["", t46.anyStore], ...asOptions(stores3)] : [["", stores3[0] ?? ""]], current: store, onChange: setStore }) }),
         a("fieldset", { class: "targets", children: [
-          a("legend", { children: t44.to }),
+          a("legend", { children: t46.to }),
           targets2.map((id2) => a(TargetOption, { target: id2, checked: id2 === target, choose: setTarget }, id2))
         ] }),
         target === "newVm" && hasRole("operator", "cluster") && a(ProjectChoice, { current: project2, choose: setProject })
@@ -7050,14 +7364,14 @@ function ProjectChoice({ current, choose }) {
 }
 function timeOption(backup) {
   const [time, result] = [format(backup, { timeStyle: "medium" }), backup.test?.result];
-  return [backup.id ?? "", result === "passed" ? t44.booted(time) : result === "failed" ? t44.notBooted(time) : time];
+  return [backup.id ?? "", result === "passed" ? t46.booted(time) : result === "failed" ? t46.notBooted(time) : time];
 }
 function When({ backups, chosen, choose, children }) {
   const days = groupBy(backups, dayOf);
   const isThisYear = (backup) => new Date(takenMs(backup)).getFullYear() === (/* @__PURE__ */ new Date()).getFullYear();
   const newest = [...days].map(([day2, same]) => ({ day: day2, backup: same.at(-1) ?? chosen }));
   return a("fieldset", { class: "when", children: [
-    a("legend", { children: t44.when }),
+    a("legend", { children: t46.when }),
     a("div", { class: "calendar", children: newest.map(({ day: day2, backup }) => a("button", { type: "button", title: day2, "aria-pressed": day2 === dayOf(chosen), autofocus: day2 === dayOf(chosen), onClick: () => choose(backup), children: [
       a("b", { children: format(backup, { day: "numeric" }) }),
       " ",
@@ -7070,7 +7384,7 @@ function When({ backups, chosen, choose, children }) {
         Field,
         {
           name: "backup",
-          label: t44.at(dayOf(chosen)),
+          label: t46.at(dayOf(chosen)),
           kind: "select",
           options: (days.get(dayOf(chosen)) ?? []).map(timeOption).reverse(),
           current: chosen.id ?? "",
@@ -7083,7 +7397,7 @@ function When({ backups, chosen, choose, children }) {
 }
 function TargetOption({ target, checked, choose }) {
   const id2 = j();
-  const [label3, effect] = t44.targets[target];
+  const [label3, effect] = t46.targets[target];
   return a("div", { class: "field check", children: [
     a("input", { id: id2, type: "radio", name: "target", checked, "aria-describedby": `${id2}-hint`, onChange: () => choose(target) }),
     a("label", { for: id2, children: label3 }),
@@ -7091,13 +7405,23 @@ function TargetOption({ target, checked, choose }) {
   ] });
 }
 
+// src/pages/files/place.ts
+var query = ({ path: path15, filesystem }) => `?path=${encodeURIComponent(path15)}${filesystem && `&filesystem=${encodeURIComponent(filesystem)}`}`;
+var rootOf = (backup, filesystem = "") => ({ backup, path: "/", filesystem });
+var partsOf = ({ path: path15 }) => path15.split("/").filter(Boolean);
+var withParts = (place3, parts) => ({ ...place3, path: `/${parts.join("/")}` });
+var pageOf = (place3) => urlPath`/backups/files/${place3.backup.project}/${place3.backup.id}` + query(place3);
+var requestFor = (verb2, place3) => ({ method: "GET", path: urlPath`/v1/projects/${place3.backup.project}/backups/${place3.backup.id}:${verb2}` + query(place3) });
+var commandFor = (verb2, { backup, path: path15, filesystem }, ...more) => novacron(`backup ${verb2}`, [`${backup.id}:${path15}`, ...more], { project: inProject(backup.project), filesystem });
+var printable = (text3 = "") => text3.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, "�");
+
 // src/pages/backups/list.tsx
-var t45 = text2.backups;
+var t47 = text2.backups;
 var a2 = text2.backupActions;
 var STATE_SIGNS = { uploading: "underway", complete: "done", damaged: "critical", missing: "critical" };
 var TEST_SIGNS = { running: "underway", passed: "done", failed: "failed", inconclusive: "warning" };
 function BackupState({ backup: { state: state3 = "failed", protected: isProtected } }) {
-  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t45.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
+  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t47.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
 }
 function Copies({ backup: { copies = [], failure } }) {
   const stores3 = copies.map(({ store, state: state3 }) => state3 === "complete" || copies.length === 1 ? store : `${store} (${state3})`).join(", ");
@@ -7111,33 +7435,34 @@ function Actions3({ backup }) {
   if (!hasRole("operator")) return isComplete && backup.vmExists && may("restore") ? button3(text2.restore.verb, restore) : null;
   return a("span", { class: "actions", children: [
     isComplete && button3(text2.restore.verb, restore),
+    isComplete && button3(text2.files.browse, () => navigate(pageOf(rootOf(backup)))),
     isComplete && button3(a2.test, testBackup, "wide"),
     (isComplete || backup.protected) && button3(backup.protected ? a2.unprotect : a2.protect, toggleProtection, "wide"),
     !backup.protected && backup.state !== "uploading" && backup.state !== "deleting" && button3(text2.form.delete, deleteBackup, "danger-text")
   ] });
 }
-var taken = { id: "taken", name: t45.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
+var taken = { id: "taken", name: t47.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
 var state2 = { id: "state", name: text2.columns.state, share: 1.6, cell: (row) => a(BackupState, { backup: row }) };
-var stores2 = { id: "stores", name: t45.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
-var test = { id: "test", name: t45.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
-var actions = { id: "actions", name: text2.operations.actions, share: 2.6, cell: (row) => a(Actions3, { backup: row }) };
+var stores2 = { id: "stores", name: t47.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
+var test = { id: "test", name: t47.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
+var actions = { id: "actions", name: text2.operations.actions, share: 3.8, cell: (row) => a(Actions3, { backup: row }) };
 var OF_ONE_VM = [
   taken,
   state2,
-  { id: "policy", name: t45.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t45.byHand },
+  { id: "policy", name: t47.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t47.byHand },
   stores2,
-  { id: "added", name: t45.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
-  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t45.notFrozen) },
+  { id: "added", name: t47.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
+  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t47.notFrozen) },
   test,
   actions
 ];
 var OF_MANY_VMS = [
-  { id: "vm", name: t45.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
+  { id: "vm", name: t47.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
   { id: "project", name: text2.columns.project, wide: true, share: 0.8, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   taken,
   { ...state2, wide: true },
   stores2,
-  { id: "size", name: t45.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t47.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   test,
   actions
 ];
@@ -7156,7 +7481,7 @@ var BackupTable = ({ name: name2, backups, manyVms, empty }) => a(
 );
 
 // src/pages/backups/deleted.tsx
-var t46 = text2.deletedVms;
+var t48 = text2.deletedVms;
 var c2 = text2.columns;
 var WITHOUT_VM = "vm_exists!=true";
 var POLL_MS4 = 6e4;
@@ -7169,15 +7494,15 @@ function undelete(vm) {
     a(
       ActionDialog,
       {
-        title: t46.undeleteTitle(old),
-        verb: t46.undelete,
+        title: t48.undeleteTitle(old),
+        verb: t48.undelete,
         fields: [
-          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t46.nameTaken },
+          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t48.nameTaken },
           { name: "stopped", label: text2.create.fields.stopped, kind: "check" }
         ],
         command: ({ name: name2, stopped: stopped2 }) => novacron("vm undelete", [id2], { project: inProject(project2), name: renamed(name2), stopped: stopped2 === "true" }),
-        run: ({ name: name2, stopped: stopped2 }) => begin(t46.undelete, name2, `${path5(vm)}:undelete`, { name: renamed(name2), stopped: stopped2 === "true" }),
-        children: a("p", { children: t46.undeleteEffect })
+        run: ({ name: name2, stopped: stopped2 }) => begin(t48.undelete, name2, `${path5(vm)}:undelete`, { name: renamed(name2), stopped: stopped2 === "true" }),
+        children: a("p", { children: t48.undeleteEffect })
       }
     )
   );
@@ -7185,14 +7510,14 @@ function undelete(vm) {
 function purge(vm) {
   const { id: id2, project: project2, name: name2 = "", sizeMib } = vm;
   openDialog(
-    a(ActionDialog, { title: t46.purgeTitle(name2), verb: t46.purge, danger: true, confirm: name2, command: () => novacron("vm purge", [id2], { project: inProject(project2) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t46.purgeEffect(mib(sizeMib)) }) })
+    a(ActionDialog, { title: t48.purgeTitle(name2), verb: t48.purge, danger: true, confirm: name2, command: () => novacron("vm purge", [id2], { project: inProject(project2) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t48.purgeEffect(mib(sizeMib)) }) })
   );
 }
 var COLUMNS8 = [
   { id: "name", name: c2.name, share: 1.4, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "project", name: c2.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "deleted", name: t46.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t46.keptFor, wide: true, cell: ({ foundRunning, onHold, expiresInSeconds = 0 }) => foundRunning ? t46.foundRunning : onHold ? t46.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t48.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t48.keptFor, wide: true, cell: ({ foundRunning, onHold, expiresInSeconds = 0 }) => foundRunning ? t48.foundRunning : onHold ? t48.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   { id: "size", name: text2.backups.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   { id: "snapshots", name: text2.snapshots.title, number: true, wide: true, share: 0.8, cell: ({ snapshots: snapshots2 = 0 }) => snapshots2 },
   {
@@ -7200,8 +7525,8 @@ var COLUMNS8 = [
     name: text2.operations.actions,
     share: 1.4,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t46.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t46.purge })
+      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t48.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t48.purge })
     ] })
   }
 ];
@@ -7215,14 +7540,14 @@ function Deleted() {
   return a($, { children: [
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
     a("section", { children: [
-      a("h2", { children: t46.kept }),
-      a("p", { class: "hint", children: t46.keptHint }),
-      a(Table, { secondary: true, name: t46.kept, columns: COLUMNS8, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t46.none }) }),
+      a("h2", { children: t48.kept }),
+      a("p", { class: "hint", children: t48.keptHint }),
+      a(Table, { secondary: true, name: t48.kept, columns: COLUMNS8, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t48.none }) }),
       !filter && a(Command, { line: novacron(allProjects("vm list"), [], { deleted: true }) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t46.backups }),
-      a(BackupTable, { manyVms: true, name: t46.backups, backups, empty: filter ? text2.vms.none : t46.noBackups }),
+      a("h2", { children: t48.backups }),
+      a(BackupTable, { manyVms: true, name: t48.backups, backups, empty: filter ? text2.vms.none : t48.noBackups }),
       !filter && a(Command, { line: novacron(allProjects("backup list"), [], { selector: WITHOUT_VM }) })
     ] })
   ] });
@@ -7233,16 +7558,16 @@ var DeletedVmsPage = () => a($, { children: [
 ] });
 
 // src/act/backup-policy.tsx
-var t47 = text2.backupPolicies;
+var t49 = text2.backupPolicies;
 var path6 = (name2) => urlPath`/v1/backup-policies/${name2}`;
-var PERIODS = Object.keys(t47.keep);
+var PERIODS = Object.keys(t49.keep);
 var interval = (seconds4 = 0) => seconds4 ? durationInput(seconds4 * 1e3) : "";
 var OF_REPLICAS = ["name", "project", "labels", "everySeconds", "paused", "maxAgeSeconds", "bandwidthMibPerSecond"];
 function setReplicaPolicy(policy) {
   edit({
     kind: "backup-policy",
     object: policy,
-    title: policy ? t47.change(policy.name ?? "") : text2.replicas.addPolicy,
+    title: policy ? t49.change(policy.name ?? "") : text2.replicas.addPolicy,
     only: (path15) => OF_REPLICAS.includes(path15) && (path15 !== "paused" || policy !== void 0),
     adjust: { everySeconds: { required: true }, maxAgeSeconds: { label: text2.replicas.maxAge, hint: text2.replicas.maxAgeHint } },
     initial: { everySeconds: "1m" },
@@ -7255,21 +7580,21 @@ function setPolicy({ stores: stores3 = [] }, policy) {
   edit({
     kind: "backup-policy",
     object: policy,
-    title: policy ? t47.change(policy.name ?? "") : t47.add,
+    title: policy ? t49.change(policy.name ?? "") : t49.add,
     only: (path15) => path15 !== "replica" && (path15 !== "paused" || policy !== void 0),
     adjust: { everySeconds: { required: true } },
     initial: { store: stores3[0]?.name ?? "", everySeconds: "1d", timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone },
-    children: a("p", { children: policy ? t47.changeEffect : t47.addEffect })
+    children: a("p", { children: policy ? t49.changeEffect : t49.addEffect })
   });
 }
 function deletePolicy({ name: name2 = "", replica }) {
   openDialog(
-    a(ActionDialog, { title: t47.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("backup-policy delete", [name2]), run: () => change("DELETE", path6(name2)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t47.deleteEffect }) })
+    a(ActionDialog, { title: t49.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("backup-policy delete", [name2]), run: () => change("DELETE", path6(name2)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t49.deleteEffect }) })
   );
 }
 
 // src/pages/backups/policies.tsx
-var t48 = text2.backupPolicies;
+var t50 = text2.backupPolicies;
 var TITLE4 = text2.backups.parts.policies;
 var titled2 = (parts) => {
   const joined2 = parts.filter(Boolean).join(", ");
@@ -7283,10 +7608,10 @@ var columns2 = (setup) => [
     a(Labels, { labels })
   ] }) },
   { id: "vms", name: text2.backups.parts.vms, number: true, share: 0.5, wide: true, sortKey: ({ vms: vms3 = 0 }) => Number(vms3), cell: ({ vms: vms3 }) => count(vms3) },
-  { id: "target", name: t48.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
-  { id: "schedule", name: t48.schedule, share: 1.6, wide: true, cell: ({ paused, everySeconds, hours }) => titled2([paused && t48.paused, t48.everyShort(interval(everySeconds)), hours]) },
-  { id: "keep", name: t48.keeps, share: 2, wide: true, cell: ({ keep: keep2 = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep2[period] && `${keep2[period]} ${t48.keep[period].toLowerCase()}`)) },
-  { id: "tested", name: t48.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t48.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
+  { id: "target", name: t50.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
+  { id: "schedule", name: t50.schedule, share: 1.6, wide: true, cell: ({ paused, everySeconds, hours }) => titled2([paused && t50.paused, t50.everyShort(interval(everySeconds)), hours]) },
+  { id: "keep", name: t50.keeps, share: 2, wide: true, cell: ({ keep: keep2 = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep2[period] && `${keep2[period]} ${t50.keep[period].toLowerCase()}`)) },
+  { id: "tested", name: t50.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t50.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -7301,16 +7626,16 @@ var Policies2 = ({ setup }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: TITLE4 }),
     setup.stores && setup.policies && a(ActionGroup, { children: [
-      a(AdminButton, { label: t48.add, act: () => setPolicy(setup) }),
+      a(AdminButton, { label: t50.add, act: () => setPolicy(setup) }),
       a(AdminButton, { label: text2.replicas.addPolicy, act: () => setReplicaPolicy() })
     ] })
   ] }),
-  a(Table, { name: TITLE4, columns: columns2(setup), rows: setup.policies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: a("p", { children: setup.policies ? t48.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE4, columns: columns2(setup), rows: setup.policies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: a("p", { children: setup.policies ? t50.none : text2.vms.loading }) }),
   a(Command, { line: novacron("backup-policy list") })
 ] });
 
 // src/pages/backups/replicas.tsx
-var t49 = text2.replicas;
+var t51 = text2.replicas;
 var c3 = text2.columns;
 var POLL_MS5 = 1e4;
 var ICONS2 = { ok: "done", copying: "underway", overdue: "warning", blocked: "warning", unsupported: "failed", waiting: "critical" };
@@ -7321,9 +7646,9 @@ var age = ({ ageSeconds }) => ageSeconds !== void 0 && seconds(ageSeconds);
 var status = ({ state: state3 }) => a(State, { state: ICONS2[state3], word: state3 });
 var useReplicas = (project2, filter) => useList(listPath(project2, "replicas", filter), "replicas", ["replica", "backup policy", "host"], POLL_MS5);
 function update3(replica) {
-  const follow4 = ({ revision }) => followObject(t49.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
+  const follow4 = ({ revision }) => followObject(t51.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
     if (Number(updatedRevision) > Number(revision)) return {};
-    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t49.copying };
+    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t51.copying };
   });
   change("POST", `${path7(replica)}:update`).then(follow4, (error) => showNotice(errorMessage(error)));
 }
@@ -7331,16 +7656,16 @@ function accept(replica) {
   const { project: project2, vm = "", host = "", ageSeconds } = replica;
   const id2 = vms2.list().find((row) => row.project === project2 && row.name === vm)?.id ?? vm;
   openDialog(
-    a(ActionDialog, { title: t49.acceptTitle(vm), verb: t49.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project2) }), run: () => change("POST", `${path7({ ...replica, vm: id2 })}:accept`), children: [
+    a(ActionDialog, { title: t51.acceptTitle(vm), verb: t51.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project2) }), run: () => change("POST", `${path7({ ...replica, vm: id2 })}:accept`), children: [
       replica.message && a("p", { class: "message", children: reason(replica.message) }),
-      a("p", { children: t49.acceptEffect(host, seconds(ageSeconds)) })
+      a("p", { children: t51.acceptEffect(host, seconds(ageSeconds)) })
     ] })
   );
 }
 function Action({ of: of2 }) {
   const waits = of2.state === "waiting";
   if (!hasRole("operator") || of2.state === "unsupported" || !(waits ? of2.host : of2.policy)) return null;
-  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update3(of2), children: waits ? t49.accept : t49.update });
+  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update3(of2), children: waits ? t51.accept : t51.update });
 }
 function VmReplica({ vm }) {
   const replica = useReplicas(vm.project, `vm=${vm.name}`)?.[0];
@@ -7348,7 +7673,7 @@ function VmReplica({ vm }) {
   const { message, host, updatingHost, policy, maxAgeSeconds, sentBytes, failedOverAt, lostSeconds, rescueHost } = replica;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t49.one }),
+      a("h2", { children: t51.one }),
       a(ActionGroup, { children: a(Action, { of: replica }) })
     ] }),
     message && a("p", { class: replica.state === "copying" ? "hint" : "message", children: reason(message) }),
@@ -7357,18 +7682,18 @@ function VmReplica({ vm }) {
       {
         of: [
           [c3.state, status(replica)],
-          [t49.age, age(replica)],
-          [t49.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
+          [t51.age, age(replica)],
+          [t51.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
           [c3.host, host && a(HostName, { name: host })],
-          [t49.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
+          [t51.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
           [text2.backups.policy, policy],
-          [t49.sent, sentBytes && bytes(sentBytes)],
-          [t49.failover, failedOverAt && a($, { children: [
+          [t51.sent, sentBytes && bytes(sentBytes)],
+          [t51.failover, failedOverAt && a($, { children: [
             a(Time, { at: failedOverAt }),
             ", ",
-            t49.lost(seconds(lostSeconds))
+            t51.lost(seconds(lostSeconds))
           ] })],
-          [t49.newer, rescueHost && t49.rescue(rescueHost)]
+          [t51.newer, rescueHost && t51.rescue(rescueHost)]
         ]
       }
     )
@@ -7382,7 +7707,7 @@ var COLUMNS9 = [
     " ",
     a("span", { class: "reason wide", children: reason(row.message) })
   ] }) },
-  { id: "age", name: t49.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
+  { id: "age", name: t51.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
   { id: "host", name: c3.host, share: 1.3, wide: true, sortKey: ({ host = "" }) => host, cell: ({ host }) => host && a(HostName, { name: host }) },
   { id: "policy", name: text2.backups.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy },
   { id: "actions", name: text2.operations.actions, share: 1.4, wide: true, cell: (row) => a(Action, { of: row }) }
@@ -7390,37 +7715,37 @@ var COLUMNS9 = [
 function Replicas() {
   const rows = useReplicas("-");
   return a("section", { children: [
-    a("p", { class: "hint lead", children: t49.what }),
-    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS9, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t49.none : text2.vms.loading }) }),
+    a("p", { class: "hint lead", children: t51.what }),
+    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS9, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t51.none : text2.vms.loading }) }),
     a(Command, { line: novacron(allProjects("replica list")) })
   ] });
 }
 
 // src/act/operation.tsx
-var t50 = text2.operations;
+var t52 = text2.operations;
 var send4 = (action2, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action2}`);
 async function retry(...operations2) {
   try {
     for (const operation of operations2) await send4("retry", operation);
-    showNotice(t50.retried);
+    showNotice(t52.retried);
   } catch (error) {
     showNotice(error.message);
   }
 }
-var resume2 = (operation) => void send4("resume", operation).then(() => showNotice(t50.retried), (error) => showNotice(error.message));
+var resume2 = (operation) => void send4("resume", operation).then(() => showNotice(t52.retried), (error) => showNotice(error.message));
 function cancel(operation) {
   openDialog(
-    a(ActionDialog, { title: t50.cancelTitle(operationName(operation)), verb: t50.cancelVerb, dismiss: t50.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send4("cancel", operation), children: a("p", { children: operation.kind === "maintain" ? text2.maintenance.cancelEffect : t50.cancelEffect }) })
+    a(ActionDialog, { title: t52.cancelTitle(operationName(operation)), verb: t52.cancelVerb, dismiss: t52.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send4("cancel", operation), children: a("p", { children: operation.kind === "maintain" ? text2.maintenance.cancelEffect : t52.cancelEffect }) })
   );
 }
 function abandon(operation) {
   openDialog(
-    a(ActionDialog, { title: t50.abandonTitle(operationName(operation)), verb: t50.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send4("abandon", operation), children: a("p", { children: t50.abandonEffect }) })
+    a(ActionDialog, { title: t52.abandonTitle(operationName(operation)), verb: t52.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send4("abandon", operation), children: a("p", { children: t52.abandonEffect }) })
   );
 }
 
 // src/pages/operations/actions.tsx
-var t51 = text.operations;
+var t53 = text.operations;
 function OperationActions({ operation, small }) {
   const stuck = operation.status === "stuck";
   if (!maySteer(operation) || operation.done && !stuck) return null;
@@ -7428,32 +7753,32 @@ function OperationActions({ operation, small }) {
   const style = small ? "small" : "";
   return a("span", { class: "actions", children: [
     canRetry(operation) && a($, { children: [
-      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t51.retry }),
-      !small && a("button", { type: "button", class: style, onClick: () => resume2(operation), children: t51.resume })
+      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t53.retry }),
+      !small && a("button", { type: "button", class: style, onClick: () => resume2(operation), children: t53.resume })
     ] }),
-    givesUp && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t51.abandon }),
-    !givesUp && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t51.cancel })
+    givesUp && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t53.abandon }),
+    !givesUp && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t53.cancel })
   ] });
 }
 
 // src/pages/operations/page.tsx
-var t52 = text.operations;
+var t54 = text.operations;
 var STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
 var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
 var COLUMNS10 = [
-  { id: "kind", name: t52.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
-  { id: "of", name: t52.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "kind", name: t54.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
+  { id: "of", name: t54.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
   {
     id: "message",
-    name: t52.message,
+    name: t54.message,
     share: 2.4,
     wide: true,
     cell: (row) => a("span", { class: "reason", title: row.message, children: row.message || a(Progress, { operation: row }) })
   },
-  { id: "created", name: t52.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "took", name: t52.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
-  { id: "actions", name: t52.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
+  { id: "created", name: t54.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
+  { id: "took", name: t54.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
+  { id: "actions", name: t54.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
 ];
 var NAMES2 = { state: (state3) => `status=${state3 === "underway" ? "running" : state3}`, vm: "vm", host: "host", kind: "kind", project: "project" };
 function Operations() {
@@ -7475,7 +7800,7 @@ function Operations() {
   const states = parts.filter(({ field }) => field === "state");
   const rows = matching4.filter((row) => matchesFilter(states, { words: "", fields: { state: operationState(row) } }));
   const selected = selector(parts, NAMES2, all, rows);
-  const choices2 = STATES.map((value) => ({ value, part: matching4.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state3).map(({ value, part }) => ({
+  const choices3 = STATES.map((value) => ({ value, part: matching4.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state3).map(({ value, part }) => ({
     value,
     label: a($, { children: [
       text.states[value],
@@ -7486,24 +7811,24 @@ function Operations() {
   return a($, { children: [
     a(Heading, { title: text.pages.operations ?? "" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t52.filter }),
-      a(Choices, { name: text.columns.state, current: state3, choices: choices2, choose: (value) => setQuery({ q: toggle2(filter, "state", value) }) }),
+      a(Filter, { label: t54.filter }),
+      a(Choices, { name: text.columns.state, current: state3, choices: choices3, choose: (value) => setQuery({ q: toggle2(filter, "state", value) }) }),
       selected !== void 0 && a(Command, { line: novacron("operation list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS10, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t52.none : text.vms.loading }), rowLabel: operationName }),
+    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS10, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t54.none : text.vms.loading }), rowLabel: operationName }),
     seesCluster() && a(Queues, {})
   ] });
 }
 function Queues() {
   const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
   return a("section", { children: [
-    a("h2", { children: t52.queues }),
+    a("h2", { children: t54.queues }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t52.class }),
-        a("th", { class: "number", children: t52.running }),
-        a("th", { class: "number", children: t52.waiting }),
-        a("th", { class: "number", children: t52.workers })
+        a("th", { children: t54.class }),
+        a("th", { class: "number", children: t54.running }),
+        a("th", { class: "number", children: t54.waiting }),
+        a("th", { class: "number", children: t54.workers })
       ] }) }),
       a("tbody", { children: queues.map((queue) => a("tr", { children: [
         a("td", { children: queue.class }),
@@ -7516,18 +7841,18 @@ function Queues() {
 }
 
 // src/pages/backups/restores.tsx
-var t53 = text2.backups;
+var t55 = text2.backups;
 var SELECTOR = "kind=restore_backup";
 function Restores() {
   const { value } = useFetch(`/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc&page.filter=${encodeURIComponent(SELECTOR)}`, { kinds: ["operation"] });
   return a($, { children: [
-    a(Table, { name: t53.parts.restores, columns: COLUMNS10, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t53.noRestores : text2.vms.loading }) }),
+    a(Table, { name: t55.parts.restores, columns: COLUMNS10, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t55.noRestores : text2.vms.loading }) }),
     a(Command, { line: novacron("operation list", [], { selector: SELECTOR }) })
   ] });
 }
 
 // src/act/store.tsx
-var t54 = text2.stores;
+var t56 = text2.stores;
 var path8 = (name2) => urlPath`/v1/stores/${name2}`;
 var FIELDS2 = {
   "secret.accessKeyId": { kind: "text" },
@@ -7537,20 +7862,20 @@ var FIELDS2 = {
   "secret.sshHostKeys": { codec: FILE }
 };
 function checkRepetition(values) {
-  if (values.again !== values["secret.password"]) throw ApiError.invalid("again", t54.differs);
+  if (values.again !== values["secret.password"]) throw ApiError.invalid("again", t56.differs);
 }
 function addStore() {
   edit({
     kind: "store",
-    title: t54.add,
-    verb: t54.add,
+    title: t56.add,
+    verb: t56.add,
     adjust: { ...FIELDS2, "secret.password": { required: true }, again: { kind: "secret", required: true }, noClusterBackups: { kind: "check" } },
     check: checkRepetition,
     more: ({ noClusterBackups }) => ({ noClusterBackups: Boolean(noClusterBackups) }),
-    children: a("p", { children: t54.addEffect })
+    children: a("p", { children: t56.addEffect })
   });
 }
-var changeStore = (store) => edit({ kind: "store", object: store, title: t54.changeTitle(store.name ?? ""), adjust: FIELDS2, children: a("p", { children: t54.changeEffect }) });
+var changeStore = (store) => edit({ kind: "store", object: store, title: t56.changeTitle(store.name ?? ""), adjust: FIELDS2, children: a("p", { children: t56.changeEffect }) });
 function acceptLoss({ name: name2 = "" }) {
   const words2 = text2.storeBackups;
   openDialog(
@@ -7577,34 +7902,34 @@ function assignBackups({ name: name2 = "" }, project2) {
 var needsConfirmation = ({ onHold, appendOnly, asOf }) => Boolean(onHold && !appendOnly && !asOf);
 function confirmStore({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t54.confirmTitle(name2), verb: t54.confirm, danger: true, confirm: name2, command: () => novacron("store confirm", [name2]), run: () => change("POST", `${path8(name2)}:confirm`), children: a("p", { children: t54.confirmEffect }) })
+    a(ActionDialog, { title: t56.confirmTitle(name2), verb: t56.confirm, danger: true, confirm: name2, command: () => novacron("store confirm", [name2]), run: () => change("POST", `${path8(name2)}:confirm`), children: a("p", { children: t56.confirmEffect }) })
   );
 }
-var scanStore = ({ name: name2 }) => reportFailure(begin(t54.scan, name2, `${path8(name2)}:run`, { job: "scan" }));
-var renewLocks = ({ name: name2 }) => reportFailure(begin(t54.renew, name2, `${path8(name2)}:run`, { job: "renew" }));
+var scanStore = ({ name: name2 }) => reportFailure(begin(t56.scan, name2, `${path8(name2)}:run`, { job: "scan" }));
+var renewLocks = ({ name: name2 }) => reportFailure(begin(t56.renew, name2, `${path8(name2)}:run`, { job: "renew" }));
 function checkStore({ name: name2 = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t54.checkTitle(name2),
-        verb: t54.check,
-        fields: [{ name: "readPercent", label: t54.readPercent, kind: "number", required: true, value: "10" }],
+        title: t56.checkTitle(name2),
+        verb: t56.check,
+        fields: [{ name: "readPercent", label: t56.readPercent, kind: "number", required: true, value: "10" }],
         command: ({ readPercent }) => novacron("store check", [name2], { read: `${readPercent}%` }),
-        run: ({ readPercent }) => begin(t54.check, name2, `${path8(name2)}:run`, { job: "check", readPercent: Number(readPercent) }),
-        children: a("p", { children: t54.checkEffect })
+        run: ({ readPercent }) => begin(t56.check, name2, `${path8(name2)}:run`, { job: "check", readPercent: Number(readPercent) }),
+        children: a("p", { children: t56.checkEffect })
       }
     )
   );
 }
 function removeStore({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t54.removeTitle(name2), verb: t54.remove, danger: true, confirm: name2, command: () => novacron("store delete", [name2]), run: () => change("DELETE", path8(name2)), children: a("p", { children: t54.removeEffect }) })
+    a(ActionDialog, { title: t56.removeTitle(name2), verb: t56.remove, danger: true, confirm: name2, command: () => novacron("store delete", [name2]), run: () => change("DELETE", path8(name2)), children: a("p", { children: t56.removeEffect }) })
   );
 }
 
 // src/pages/backups/tasks.tsx
-var t55 = text2.backupTasks;
+var t57 = text2.backupTasks;
 var a3 = text2.backupActions;
 var SHOWN = 3;
 var button2 = (label3, act) => a("button", { type: "button", onClick: act, children: label3 });
@@ -7613,24 +7938,24 @@ var isAdmin = () => hasRole("admin", "cluster");
 var backupsOf = ({ project: project2, vm }) => urlPath`/vms/${project2}/${vm}/backups`;
 var canBackUp = ({ policy }, { stores: stores3 }) => may("backup") && Boolean(policy || stores3?.length);
 var noStore = (hasKey) => ({
-  title: t55.noStore,
+  title: t57.noStore,
   level: "warning",
-  effect: hasKey ? t55.noStoreEffect : `${t55.noStoreEffect} ${t55.noKey}`,
-  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t55.openSecrets, "/settings/secrets"))
+  effect: hasKey ? t57.noStoreEffect : `${t57.noStoreEffect} ${t57.noKey}`,
+  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t57.openSecrets, "/settings/secrets"))
 });
 var noPolicy = (setup) => ({
-  title: t55.noPolicy,
+  title: t57.noPolicy,
   level: "warning",
-  effect: t55.noPolicyEffect,
+  effect: t57.noPolicyEffect,
   actions: isAdmin() && button2(text2.backupPolicies.add, () => setPolicy(setup))
 });
 var aboutStore = (store) => ({
-  title: t55.store(store.name ?? ""),
+  title: t57.store(store.name ?? ""),
   level: store.damagedBackups ? "critical" : "warning",
   effect: reason(store.problem),
   actions: a($, { children: [
     needsConfirmation(store) && isAdmin() && button2(text2.stores.confirm, () => confirmStore(store)),
-    link(t55.showStores, "/backups/stores")
+    link(t57.showStores, "/backups/stores")
   ] })
 });
 function aboutVm(status2, setup, inTab = false) {
@@ -7644,10 +7969,10 @@ function aboutVm(status2, setup, inTab = false) {
     hasRole("operator") && button2(a3.exempt, () => exempt(status2))
   ] });
   return {
-    title: t55.states[state3]?.(name2) ?? name2,
+    title: t57.states[state3]?.(name2) ?? name2,
     level: state3 === "failed_test" || state3 === "missing" && policy ? "critical" : state3 === "missing" ? "warning" : "info",
     effect: reason(message),
-    actions: state3 === "missing" ? may("backup") && remedies : !inTab && link(t55.showBackups, backupsOf(status2))
+    actions: state3 === "missing" ? may("backup") && remedies : !inTab && link(t57.showBackups, backupsOf(status2))
   };
 }
 function useTasks(statuses, setup) {
@@ -7663,7 +7988,7 @@ function useTasks(statuses, setup) {
     ...unsafe.slice(0, SHOWN).map((status2) => aboutVm(status2, setup))
   ].slice(0, SHOWN);
 }
-var Tasks = ({ tasks, label: label3 = t55.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+var Tasks = ({ tasks, label: label3 = t57.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
   a(StateIcon, { state: level }),
   a("div", { children: [
     a("h2", { children: title3 }),
@@ -7673,31 +7998,31 @@ var Tasks = ({ tasks, label: label3 = t55.label }) => tasks.length ? a("ul", { c
 ] }, title3)) }) : null;
 
 // src/pages/backups/statuses.tsx
-var t56 = text2.backups;
+var t58 = text2.backups;
 var SIGNS = { missing: "critical", failed_test: "failed", pending: "underway", exempt: "info" };
 function Newest({ status: { state: state3 = "missing", newestAt, message } }) {
   const sign2 = SIGNS[state3];
   if (!sign2) return a(Time, { at: newestAt });
   return a("span", { class: `state ${appearance(sign2)[0]}`, title: reason(message), children: [
     a(StateIcon, { state: sign2 }),
-    newestAt ? a(Time, { at: newestAt }) : t56.states[state3],
+    newestAt ? a(Time, { at: newestAt }) : t58.states[state3],
     newestAt && a("span", { class: "unseen", children: [
       ", ",
-      t56.filters[state3]
+      t58.filters[state3]
     ] })
   ] });
 }
 function Marks({ days = [] }) {
-  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t56.markCount(same.length, t56.marks[mark] ?? mark)).join(", ");
+  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t58.markCount(same.length, t58.marks[mark] ?? mark)).join(", ");
   return a("span", { class: "marks", role: "img", "aria-label": label3, title: label3, children: days.map((mark, day2) => a("i", { class: mark }, day2)) });
 }
 var columns3 = (setup) => [
-  { id: "vm", name: t56.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
+  { id: "vm", name: t58.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
   { id: "project", name: text2.columns.project, wide: true, share: 0.9, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "newest", name: t56.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
-  { id: "policy", name: t56.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
-  { id: "days", name: t56.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
-  { id: "tested", name: t56.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t56.never : "–" },
+  { id: "newest", name: t58.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
+  { id: "policy", name: t58.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
+  { id: "days", name: t58.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
+  { id: "tested", name: t58.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t58.never : "–" },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -7719,7 +8044,7 @@ function matching(statuses, filter) {
 function FieldChoices({ statuses, name: name2, field, labels }) {
   const filter = useQuery("q");
   const current = parse(filter).find((part) => part.field === field && !part.not)?.values[0] ?? "";
-  const choices2 = Object.entries(labels).map(([value, label3]) => ({ value, label: label3, found: matching(statuses, `${toggle2(filter, field, "")} ${field}:${value}`).length })).filter(({ value, found }) => found || value === current).map(({ value, label: label3, found }) => ({
+  const choices3 = Object.entries(labels).map(([value, label3]) => ({ value, label: label3, found: matching(statuses, `${toggle2(filter, field, "")} ${field}:${value}`).length })).filter(({ value, found }) => found || value === current).map(({ value, label: label3, found }) => ({
     value,
     label: a($, { children: [
       SIGNS[value] ? a(State, { state: SIGNS[value], word: label3 }) : label3,
@@ -7727,7 +8052,7 @@ function FieldChoices({ statuses, name: name2, field, labels }) {
       a("b", { children: count(found) })
     ] })
   }));
-  return a(Choices, { name: name2, choices: choices2, current, choose: (value) => setQuery({ q: toggle2(filter, field, value) }) });
+  return a(Choices, { name: name2, choices: choices3, current, choose: (value) => setQuery({ q: toggle2(filter, field, value) }) });
 }
 function Statuses({ statuses, setup }) {
   const filter = useQuery("q");
@@ -7735,11 +8060,11 @@ function Statuses({ statuses, setup }) {
   return a($, { children: [
     a("div", { class: "toolbar", children: [
       a(Filter, { label: text2.vms.filter }),
-      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t56.filters }),
-      a(FieldChoices, { statuses, name: t56.lastTested, field: "tested", labels: { never: t56.untested } })
+      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t58.filters }),
+      a(FieldChoices, { statuses, name: t58.lastTested, field: "tested", labels: { never: t58.untested } })
     ] }),
-    a(Table, { name: t56.parts.vms, columns: columns3(setup), rows, id: ({ project: project2, vm }) => `${project2}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t56.noVms }) }),
-    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t56.marks).map(([mark, label3]) => a("li", { children: [
+    a(Table, { name: t58.parts.vms, columns: columns3(setup), rows, id: ({ project: project2, vm }) => `${project2}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t58.noVms }) }),
+    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t58.marks).map(([mark, label3]) => a("li", { children: [
       a("i", { class: mark }),
       " ",
       label3
@@ -7749,12 +8074,12 @@ function Statuses({ statuses, setup }) {
 }
 
 // src/pages/backups/stores.tsx
-var t57 = text2.stores;
+var t59 = text2.stores;
 var TITLE5 = text2.backups.parts.stores;
 function StoreState({ store }) {
   if (needsConfirmation(store)) return a(State, { state: "on_hold" });
-  if (store.problem) return a(State, { state: "warning", word: t57.problem });
-  return store.job ? a(State, { state: "underway", word: t57.jobs[store.job] }) : a(State, { state: "ready", word: store.asOf ? t57.isReadOnly : store.appendOnly ? t57.isAppendOnly : void 0 });
+  if (store.problem) return a(State, { state: "warning", word: t59.problem });
+  return store.job ? a(State, { state: "underway", word: t59.jobs[store.job] }) : a(State, { state: "ready", word: store.asOf ? t59.isReadOnly : store.appendOnly ? t59.isAppendOnly : void 0 });
 }
 function LastCheck({ store: { results = [] } }) {
   const result = results.find(({ job }) => job === "check");
@@ -7764,21 +8089,21 @@ var size2 = (value) => value === void 0 ? "–" : bytes(value);
 var COLUMNS11 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "state", name: text2.columns.state, share: 1.2, cell: (row) => a(StoreState, { store: row }) },
-  { id: "url", name: t57.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
+  { id: "url", name: t59.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
   { id: "backups", name: text2.pages.backups ?? "", number: true, wide: true, share: 0.7, cell: ({ backups }) => count(backups) },
-  { id: "used", name: t57.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
-  { id: "free", name: t57.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
-  { id: "checked", name: t57.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
+  { id: "used", name: t59.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
+  { id: "free", name: t59.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
+  { id: "checked", name: t59.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 3.2,
     cell: (row) => a("span", { class: "actions", children: [
-      needsConfirmation(row) && a(AdminButton, { label: t57.confirm, act: () => confirmStore(row) }),
+      needsConfirmation(row) && a(AdminButton, { label: t59.confirm, act: () => confirmStore(row) }),
       a(AdminButton, { label: text2.vm.change, act: () => changeStore(row) }),
-      a(AdminButton, { label: t57.check, act: () => checkStore(row) }),
-      a(AdminButton, { label: t57.scan, act: () => scanStore(row) }),
-      a(AdminButton, { label: t57.remove, danger: true, act: () => removeStore(row) })
+      a(AdminButton, { label: t59.check, act: () => checkStore(row) }),
+      a(AdminButton, { label: t59.scan, act: () => scanStore(row) }),
+      a(AdminButton, { label: t59.remove, danger: true, act: () => removeStore(row) })
     ] })
   }
 ];
@@ -7802,22 +8127,22 @@ function Versions({ store }) {
   const { name: name2 = "", asOf, objectLock, lockedUntil, lockGovernance } = store;
   const local = (time) => new Date(time).toLocaleString();
   return a($, { children: [
-    asOf && a("p", { class: "message fine below", children: t57.readOnlyAsOf(name2, local(asOf)) }),
+    asOf && a("p", { class: "message fine below", children: t59.readOnlyAsOf(name2, local(asOf)) }),
     objectLock && a("p", { class: "message fine below", children: [
-      lockedUntil ? t57.lockedUntil(name2, local(lockedUntil)) : t57.notRenewed(name2),
+      lockedUntil ? t59.lockedUntil(name2, local(lockedUntil)) : t59.notRenewed(name2),
       " ",
-      lockGovernance && t57.governance,
+      lockGovernance && t59.governance,
       " ",
-      a(AdminButton, { label: t57.renew, act: () => renewLocks(store) })
+      a(AdminButton, { label: t59.renew, act: () => renewLocks(store) })
     ] })
   ] });
 }
 var Stores = ({ stores: stores3 }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: TITLE5 }),
-    a(ActionGroup, { children: a(AdminButton, { label: t57.add, act: addStore }) })
+    a(ActionGroup, { children: a(AdminButton, { label: t59.add, act: addStore }) })
   ] }),
-  a(Table, { name: TITLE5, columns: COLUMNS11, rows: stores3 ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: a("p", { children: stores3 ? t57.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE5, columns: COLUMNS11, rows: stores3 ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: a("p", { children: stores3 ? t59.none : text2.vms.loading }) }),
   stores3?.filter(({ problem }) => problem).slice(SHOWN).map(({ name: name2, problem }) => a("p", { class: "message below", children: [
     name2,
     ": ",
@@ -7829,7 +8154,7 @@ var Stores = ({ stores: stores3 }) => a("section", { children: [
 ] });
 
 // src/pages/backups/page.tsx
-var t58 = text2.backups;
+var t60 = text2.backups;
 var TITLE6 = text2.pages.backups ?? "";
 function BackupsPage({ names: [part] }) {
   const tabs = hasGrant() ? ["vms", "restores"] : session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
@@ -7843,7 +8168,7 @@ function BackupsPage({ names: [part] }) {
       a(Heading, { title: title3, children: statuses ? a("p", { children: summary(statuses, setup) }) : text2.footer.connecting })
     ] }),
     a(Tasks, { tasks: useTasks(statuses ?? [], setup) }),
-    a(Tabs, { label: TITLE6, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t58.parts[id2]]) }),
+    a(Tabs, { label: TITLE6, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t60.parts[id2]]) }),
     tab === "vms" && statuses && a(Statuses, { statuses, setup }),
     tab === "deleted" && a(Deleted, {}),
     tab === "replicas" && a(Replicas, {}),
@@ -7855,26 +8180,26 @@ function BackupsPage({ names: [part] }) {
 var countIn = (statuses, ...states) => statuses.filter(({ state: state3 = "" }) => states.includes(state3)).length;
 function headline2(statuses) {
   const [missing, failed, pending, recent2] = ["missing", "failed_test", "pending", "recent"].map((state3) => countIn(statuses, state3));
-  if (missing) return [t58.missing(missing), "critical"];
-  if (failed) return [t58.failedTests(failed), "critical"];
-  if (pending) return [t58.pending(pending), "underway"];
-  return recent2 ? [t58.safe, "done"] : [t58.nothing];
+  if (missing) return [t60.missing(missing), "critical"];
+  if (failed) return [t60.failedTests(failed), "critical"];
+  if (pending) return [t60.pending(pending), "underway"];
+  return recent2 ? [t60.safe, "done"] : [t60.nothing];
 }
 function summary(statuses, { stores: stores3 = [] }) {
   const exempt2 = countIn(statuses, "exempt");
   const needed = statuses.length - exempt2;
   const parts = [
-    needed && t58.recent(countIn(statuses, "recent", "failed_test"), needed),
-    needed && t58.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
-    exempt2 && t58.exempted(exempt2),
-    stores3.length && t58.stored(bytes(stores3.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores3.length),
-    !seesCluster() && t58.managed
+    needed && t60.recent(countIn(statuses, "recent", "failed_test"), needed),
+    needed && t60.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
+    exempt2 && t60.exempted(exempt2),
+    stores3.length && t60.stored(bytes(stores3.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores3.length),
+    !seesCluster() && t60.managed
   ];
   return parts.filter(Boolean).join(" · ");
 }
 
 // src/chart/chart.tsx
-var t59 = text2.charts;
+var t61 = text2.charts;
 var WIDTH = 600;
 var HEIGHT = 64;
 var shareOf = ({ from, until: until2 }, at) => (at - from) / Math.max(1, until2 - from);
@@ -7900,13 +8225,13 @@ function Caption({ chart, period, cursor }) {
   return a("figcaption", { children: [
     a("span", { class: "label", children: label3 }),
     a("b", { children: value(totals[index ?? 0]) }),
-    limit ? a("small", { children: t59.of(format2(limit)) }) : null,
+    limit ? a("small", { children: t61.of(format2(limit)) }) : null,
     lines3.map(({ name: name2, style, values }) => name2 && a("small", { class: `line-name ${style}`, children: [
       name2,
       " ",
       value(values[index ?? 0])
     ] }, name2)),
-    a("small", { class: "most", children: most ? t59.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
+    a("small", { class: "most", children: most ? t61.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
   ] });
 }
 function Chart({ chart, period, cursor }) {
@@ -7936,7 +8261,7 @@ function Chart({ chart, period, cursor }) {
 }
 
 // src/chart/outlook.tsx
-var t60 = text2.forecast;
+var t62 = text2.forecast;
 var WIDTH2 = 1e3;
 var HEIGHT2 = 200;
 var HEADROOM = 1.15;
@@ -7993,37 +8318,37 @@ function Outlook({ label: label3, times: [from, now3, until2], curves: all, band
     ] }),
     a("div", { class: "time-axis", "aria-hidden": "true", children: [
       a("span", { children: formatTime(1e3 * from) }),
-      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t60.now : formatTime(1e3 * pointed) }),
+      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t62.now : formatTime(1e3 * pointed) }),
       share3(now3) < 0.85 && a("span", { class: share3(now3) > 0.6 ? "wide" : "", children: formatTime(1e3 * until2) })
     ] })
   ] });
 }
 
 // src/chart/forecast.tsx
-var t61 = text2.forecast;
+var t63 = text2.forecast;
 var DAY_S = 86400;
 var POLL_MS6 = 3e5;
 var SCARCE = 0.9;
 var FORMATS = {
-  cpus: (value) => t61.cpus(decimal(value)),
+  cpus: (value) => t63.cpus(decimal(value)),
   memory: bytes,
   network: (value) => `${bytes(Math.round(value))}/s`
 };
-var availableOn = (at) => t61.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
+var availableOn = (at) => t63.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
 var hour = (at) => new Date(1e3 * at).toLocaleTimeString(void 0, { timeStyle: "short" });
 function UsageForecast({ path: path15, command: command6, periods }) {
   const { value: forecast, error } = useFetch(`${path15}/forecast`, { pollMs: POLL_MS6, showsError: true });
   const [requested, resources = []] = [useQuery("resource"), forecast?.resources];
   const shown2 = resources.find(({ resource }) => resource === requested) ?? resources[0];
-  const choices2 = resources.map(({ resource }) => ({ value: resource, label: text2.charts[resource] }));
+  const choices3 = resources.map(({ resource }) => ({ value: resource, label: text2.charts[resource] }));
   return a("section", { class: "use", children: [
     a("header", { children: [
       a("h2", { children: text2.charts.title }),
       periods,
-      shown2 && a(Choices, { name: t61.resource, current: shown2.resource, choices: choices2, choose: (resource) => setQuery({ resource }) })
+      shown2 && a(Choices, { name: t63.resource, current: shown2.resource, choices: choices3, choose: (resource) => setQuery({ resource }) })
     ] }),
     !forecast && a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting }),
-    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t61.none} ${formatMessage(forecast.unavailable)}.` }),
+    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t63.none} ${formatMessage(forecast.unavailable)}.` }),
     forecast && shown2?.points && a(Details, { forecast, shown: shown2 }),
     forecast?.silent && a("p", { class: "hint", children: text2.charts.silent(forecast.silent) }),
     a(Command, { line: command6 })
@@ -8033,41 +8358,41 @@ function Details({ forecast, shown: shown2 }) {
   const { resource, limit = 0, measured = [], points, yesterday, horizons = [], heldPercent, worstMiss } = shown2;
   const [format2, now3] = [FORMATS[resource], Number(forecast.from)];
   const columns7 = [
-    { id: "within", name: t61.within, cell: ({ hours }) => t61.hours(hours) },
-    { id: "expected", name: t61.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
-    { id: "high", name: t61.high, number: true, cell: ({ high = 0 }) => format2(high) },
-    ...limit ? [{ id: "has", name: t61.has, number: true, wide: true, cell: () => format2(limit) }] : []
+    { id: "within", name: t63.within, cell: ({ hours }) => t63.hours(hours) },
+    { id: "expected", name: t63.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
+    { id: "high", name: t63.high, number: true, cell: ({ high = 0 }) => format2(high) },
+    ...limit ? [{ id: "has", name: t63.has, number: true, wide: true, cell: () => format2(limit) }] : []
   ];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t61.chart(text2.charts[resource]),
+        label: t63.chart(text2.charts[resource]),
         times: [now3 - DAY_S, now3, now3 + DAY_S],
         curves: [
-          { name: t61.measured, style: "measured", points: measured, step: forecast.stepSeconds },
-          { name: t61.yesterday, style: "compared", points: expected(yesterday) },
-          { name: t61.ahead, style: "ahead", points: expected(points) }
+          { name: t63.measured, style: "measured", points: measured, step: forecast.stepSeconds },
+          { name: t63.yesterday, style: "compared", points: expected(yesterday) },
+          { name: t63.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(limit, t61.limit(format2(limit)), [...measured, ...expected(points)], format2),
+        levels: levelsOf(limit, t63.limit(format2(limit)), [...measured, ...expected(points)], format2),
         format: format2
       }
     ),
     heldPercent !== void 0 && a("p", { children: [
-      t61.held(percent(heldPercent, 100)),
+      t63.held(percent(heldPercent, 100)),
       " ",
-      worstMiss && t61.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
+      worstMiss && t63.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
     ] }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t61.expect }),
-        a(Table, { secondary: true, name: t61.expect, columns: columns7, rows: horizons, id: ({ hours }) => String(hours) }),
-        a("p", { class: "hint older", children: t61.highHint })
+        a("h2", { children: t63.expect }),
+        a(Table, { secondary: true, name: t63.expect, columns: columns7, rows: horizons, id: ({ hours }) => String(hours) }),
+        a("p", { class: "hint older", children: t63.highHint })
       ] }),
       a("section", { children: [
-        a("h2", { children: t61.meaning }),
-        a(Tasks, { label: t61.meaning, tasks: conclusions(forecast, shown2) })
+        a("h2", { children: t63.meaning }),
+        a(Tasks, { label: t63.meaning, tasks: conclusions(forecast, shown2) })
       ] })
     ] })
   ] });
@@ -8076,10 +8401,10 @@ function conclusions({ quietHour }, { resource, limit, horizons }) {
   const all = [];
   if (limit) {
     const [size4, high] = [FORMATS[resource](limit), Math.min(limit, horizons?.at(-1)?.high ?? 0)];
-    const effect = t61.peak(percent(high, limit));
-    all.push(high > SCARCE * limit ? { title: t61.scarce(size4), level: "warning", effect } : { title: t61.enough(size4), level: "done", effect });
+    const effect = t63.peak(percent(high, limit));
+    all.push(high > SCARCE * limit ? { title: t63.scarce(size4), level: "warning", effect } : { title: t63.enough(size4), level: "done", effect });
   }
-  if (quietHour) all.push({ title: t61.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t61.quietEffect });
+  if (quietHour) all.push({ title: t63.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t63.quietEffect });
   return all;
 }
 
@@ -8106,8 +8431,8 @@ var needsExtras = (parts) => parts.some(({ field }) => field === "cpu" || field 
 function useExtras(parts, columns7 = [], order = "", selector2) {
   const asksFor = (what) => parts.some(({ field, matches: matches2 }) => field === "has" && matches2(what));
   const [byUsage, byBackup, bySnapshot] = [parts.some(({ field }) => field === "cpu"), asksFor("backup"), asksFor("snapshot")];
-  const query = vms2.complete ? usageQuery(byUsage, columns7, order, selector2) : void 0;
-  const use = useFetch(query === void 0 ? void 0 : `/v1/use/vms${query}`, { pollMs: vms2.size > USAGE_VMS_MAX ? 3e4 : 1e4 }).value;
+  const query2 = vms2.complete ? usageQuery(byUsage, columns7, order, selector2) : void 0;
+  const use = useFetch(query2 === void 0 ? void 0 : `/v1/use/vms${query2}`, { pollMs: vms2.size > USAGE_VMS_MAX ? 3e4 : 1e4 }).value;
   const statuses = useList(byBackup || columns7.includes("backup") ? listPath("-", "backup-statuses") : void 0, "statuses", ["backup"]);
   const snapshots2 = useList(bySnapshot ? "/v1/projects/-/vms/-/snapshots?page.pageSize=1000" : void 0, "snapshots", ["snapshot"]);
   const pending = byUsage && !use || byBackup && !statuses || bySnapshot && !snapshots2;
@@ -8156,8 +8481,8 @@ function searchData2(vm) {
   const pairs2 = Object.entries(labels ?? {}).map(([key, value]) => `${key}=${value}`);
   const network = nics.map(({ network: network2 = "" }) => network2);
   if (!memoryTexts.has(memoryMib)) memoryTexts.set(memoryMib, mib(memoryMib).replace(" ", ""));
-  const words2 = [vm.name, vm.phase, vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...vm.addresses ?? [], ...network, ...pairs2, description].join(" ").toLowerCase();
-  const fields2 = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
+  const words2 = [vm.name, vmState(vm), vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...vm.addresses ?? [], ...network, ...pairs2, description].join(" ").toLowerCase();
+  const fields2 = { name: vm.name, state: vmState(vm), host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
   const result = { words: words2, labels, fields: fields2, ids: [vm.id, ...vm.macs ?? []].join(" ") };
   cache.set(vm, result);
   return result;
@@ -8168,8 +8493,8 @@ function matching2(all, parts, extras = {}) {
 }
 
 // src/pages/vms/columns.tsx
-var t62 = text2.columns;
-var f3 = text2.filters.columns;
+var t64 = text2.columns;
+var f4 = text2.filters.columns;
 var DEFAULT_COLUMNS = ["name", "state", "host", "project", "use", "cpus", "memory", "cost", "image", "address"];
 var LABEL = "label.";
 function HostCell({ vm }) {
@@ -8204,25 +8529,25 @@ function allColumns({ uses, backups } = {}) {
   const rate2 = (value) => `${bytes(value)}/s`;
   const link4 = (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, title: firstLine(vm.spec.description), children: vm.name });
   return [
-    { id: "name", name: t62.name, share: 2.1, sortKey: ({ name: name2 }) => name2, cell: link4 },
-    { id: "state", name: t62.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
-    { id: "host", name: t62.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
-    textColumn("project", t62.project, ({ project: project2 }) => project2),
+    { id: "name", name: t64.name, share: 2.1, sortKey: ({ name: name2 }) => name2, cell: link4 },
+    { id: "state", name: t64.state, share: 1.3, sortKey: vmState, cell: (vm) => a(State, { state: vmState(vm) }) },
+    { id: "host", name: t64.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
+    textColumn("project", t64.project, ({ project: project2 }) => project2),
     textColumn("group", text2.groups.group, ({ group }) => group),
-    { id: "use", name: t62.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
-    numberColumn("memoryUse", f3.memoryUse, measured(({ memoryBytes = 0 }) => memoryBytes), bytes, 1.4),
-    numberColumn("diskUse", f3.diskUse, measured(({ diskReadBytesPerSecond = 0, diskWrittenBytesPerSecond = 0 }) => diskReadBytesPerSecond + diskWrittenBytesPerSecond), rate2, 1.2),
-    numberColumn("networkUse", f3.networkUse, measured(({ receivedBytesPerSecond = 0, sentBytesPerSecond = 0 }) => receivedBytesPerSecond + sentBytesPerSecond), rate2, 1.5),
-    numberColumn("cpus", t62.cpus, ({ spec }) => spec.vcpus, String, 0.7),
-    numberColumn("memory", t62.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
-    numberColumn("disk", f3.disks, (vm) => diskMib(vm) || void 0, mib),
-    numberColumn("cost", t62.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
-    textColumn("image", t62.image, ({ spec }) => spec.image, 1.7),
-    { ...textColumn("address", t62.address, ({ addresses: addresses2 }) => addresses2?.join(", "), 1.4), cell: ({ addresses: addresses2 = [] }) => a("span", { title: addresses2.join(", "), children: addresses2[0] }) },
+    { id: "use", name: t64.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
+    numberColumn("memoryUse", f4.memoryUse, measured(({ memoryBytes = 0 }) => memoryBytes), bytes, 1.4),
+    numberColumn("diskUse", f4.diskUse, measured(({ diskReadBytesPerSecond = 0, diskWrittenBytesPerSecond = 0 }) => diskReadBytesPerSecond + diskWrittenBytesPerSecond), rate2, 1.2),
+    numberColumn("networkUse", f4.networkUse, measured(({ receivedBytesPerSecond = 0, sentBytesPerSecond = 0 }) => receivedBytesPerSecond + sentBytesPerSecond), rate2, 1.5),
+    numberColumn("cpus", t64.cpus, ({ spec }) => spec.vcpus, String, 0.7),
+    numberColumn("memory", t64.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
+    numberColumn("disk", f4.disks, (vm) => diskMib(vm) || void 0, mib),
+    numberColumn("cost", t64.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
+    textColumn("image", t64.image, ({ spec }) => spec.image, 1.7),
+    { ...textColumn("address", t64.address, ({ addresses: addresses2 }) => addresses2?.join(", "), 1.4), cell: ({ addresses: addresses2 = [] }) => a("span", { title: addresses2.join(", "), children: addresses2[0] }) },
     textColumn("network", text2.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
-    timeColumn("created", t62.created, ({ createdAt }) => createdAt),
-    timeColumn("backup", f3.backup, (vm) => backups?.get(keyOf2(vm))),
-    { id: "labels", name: t62.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
+    timeColumn("created", t64.created, ({ createdAt }) => createdAt),
+    timeColumn("backup", f4.backup, (vm) => backups?.get(keyOf2(vm))),
+    { id: "labels", name: t64.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
     textColumn("notes", text2.notes.title, ({ spec }) => firstLine(spec.description), 2.2)
   ];
 }
@@ -8233,8 +8558,8 @@ function columnsOf(ids2, extras) {
 }
 
 // src/pages/groups/fields.ts
-var t63 = text2.groupFields;
-var COUNT2 = { kind: "number", format: [/^\d{1,9}$/, t63.noCount] };
+var t65 = text2.groupFields;
+var COUNT2 = { kind: "number", format: [/^\d{1,9}$/, t65.noCount] };
 var DURATION = { format: [/^\d{1,4}[smhd]$/, text2.backupPolicies.noInterval] };
 var toSeconds = (typed = "") => typed.trim() ? toMs(typed) / 1e3 : void 0;
 var lines = (typed = "") => typed.split("\n").map((line) => line.trim()).filter(Boolean);
@@ -8243,8 +8568,8 @@ var TARGET = {
   fields(value) {
     const [follows2, target] = value?.split("=") ?? [];
     return [
-      { name: "follows", label: text2.groups.follows, kind: "select", options: t63.targets, value: follows2 },
-      { name: "target", label: t63.target, kind: "price", hint: t63.targetHint, value: target }
+      { name: "follows", label: text2.groups.follows, kind: "select", options: t65.targets, value: follows2 },
+      { name: "target", label: t65.target, kind: "price", hint: t65.targetHint, value: target }
     ];
   },
   read: (values) => targetOf2(values) || void 0
@@ -8282,18 +8607,19 @@ function ruleOptions(values) {
 }
 var without = (all, names) => all.map((group) => ({ ...group, fields: group.fields.filter(({ name: name2 }) => !names.includes(name2)) }));
 var mapFields = (all, map) => all.map((group) => ({ ...group, fields: group.fields.map((field) => ({ ...field, ...map(field) })) }));
-var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish", "address"]), ({ name: name2, path: path15, hint }) => ({ path: path15?.replace("spec.", "template."), hint: name2 === "nics" ? t63.networkHint : hint }));
+var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish", "address"]), ({ name: name2, path: path15, hint }) => ({ path: path15?.replace("spec.", "template."), hint: name2 === "nics" ? t65.networkHint : hint }));
 var NOT_IN_TEMPLATE = ["template.until", "template.deletionProtection", "template.userDataBytes"];
 function templateForm(group, options = {}) {
   const { images = [], hosts: hosts3 = [] } = options;
-  const choices2 = (names) => [...new Set(names)].map((name2) => [name2, name2]);
+  const choices3 = (names) => [...new Set(names)].map((name2) => [name2, name2]);
   const shared = specFields(options);
   const fields2 = {
     ...shared,
-    nics: { ...shared.nics, hint: t63.networkHint },
-    image: { options: choices2(images.filter((image) => !isIso(image)).map(({ name: name2 }) => name2)) },
-    pool: { options: [["", text2.create.fields.noPool], ...choices2(hosts3.flatMap((host) => host.pools ?? []))] },
-    failover: { options: [["", t63.usualFailover], ...text2.create.failovers] },
+    nics: { ...shared.nics, hint: t65.networkHint },
+    image: { options: choices3(images.filter((image) => !isIso(image)).map(({ name: name2 }) => name2)) },
+    pool: { options: [["", text2.create.fields.noPool], ...choices3(hosts3.flatMap((host) => host.pools ?? []))] },
+    failover: { options: [["", t65.usualFailover], ...text2.create.failovers] },
+    startDelaySeconds: { control: startDelay(group.spec?.template ?? {}, "template.") },
     userData: { codec: FILE },
     networkConfig: { codec: FILE }
   };
@@ -8302,20 +8628,20 @@ function templateForm(group, options = {}) {
 }
 
 // src/pages/capacity/trial.tsx
-var t64 = text2.capacity;
+var t66 = text2.capacity;
 var fields = () => [
-  { name: "addHosts", label: t64.addHosts, hint: t64.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
-  { name: "likeHost", label: t64.like, kind: "select", options: [["", t64.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name: name2 }) => [name2, name2]).sort()] },
-  { name: "reserveHosts", label: t64.reserve, ...COUNT2 },
-  { name: "addVms", label: t64.addVms, ...COUNT2, kind: "text", placeholder: "0" },
-  { name: "vmVcpus", label: t64.vcpus, ...COUNT2, placeholder: t64.average },
-  { name: "vmMemoryMib", label: t64.memory, kind: "size", placeholder: t64.average },
-  { name: "vmDiskMib", label: t64.disk, kind: "size", placeholder: t64.average }
+  { name: "addHosts", label: t66.addHosts, hint: t66.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
+  { name: "likeHost", label: t66.like, kind: "select", options: [["", t66.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name: name2 }) => [name2, name2]).sort()] },
+  { name: "reserveHosts", label: t66.reserve, ...COUNT2 },
+  { name: "addVms", label: t66.addVms, ...COUNT2, kind: "text", placeholder: "0" },
+  { name: "vmVcpus", label: t66.vcpus, ...COUNT2, placeholder: t66.average },
+  { name: "vmMemoryMib", label: t66.memory, kind: "size", placeholder: t66.average },
+  { name: "vmDiskMib", label: t66.disk, kind: "size", placeholder: t66.average }
 ];
 var filledIn = (values) => Object.entries(values).map(([name2, value]) => [name2, value.trim()]).filter(([, value]) => value);
 function useTrial() {
-  const { query } = useCell(route);
-  return Object.fromEntries(fields().flatMap(({ name: name2 }) => query.get(name2) ? [[name2, query.get(name2) ?? ""]] : []));
+  const { query: query2 } = useCell(route);
+  return Object.fromEntries(fields().flatMap(({ name: name2 }) => query2.get(name2) ? [[name2, query2.get(name2) ?? ""]] : []));
 }
 var capacityPath = (trial) => `/v1/capacity?${new URLSearchParams(filledIn(trial).map(([name2, value]) => [name2, name2.endsWith("Mib") ? String(toMib(value)) : value]))}`;
 function capacityCommand(trial) {
@@ -8330,25 +8656,25 @@ function openTrial(preset) {
     navigate(`/capacity?${new URLSearchParams(filledIn(values))}`);
   };
   openDialog(
-    a(ActionDialog, { title: t64.tryTitle, verb: t64.show, large: true, fields: fields(), preset, command: capacityCommand, run, children: a("p", { children: t64.tryEffect }) })
+    a(ActionDialog, { title: t66.tryTitle, verb: t66.show, large: true, fields: fields(), preset, command: capacityCommand, run, children: a("p", { children: t66.tryEffect }) })
   );
 }
 
 // src/pages/capacity/page.tsx
-var t65 = text2.capacity;
+var t67 = text2.capacity;
 var DAY_S2 = 86400;
 var ONE_MORE_HOST = { addHosts: "1" };
 var idOf = ({ resource, pool }) => pool ? `pool-${pool}` : resource;
-var nameOf2 = ({ resource, pool = "" }) => `${t65.resources[resource]} ${pool}`.trim();
+var nameOf2 = ({ resource, pool = "" }) => `${t67.resources[resource]} ${pool}`.trim();
 var amount3 = ({ resource }, value = 0) => resource === "cpus" ? decimal(value) : `${value < 0 ? "-" : ""}${bytes(Math.abs(value))}`;
 var severity = (days) => days === 0 ? "critical" : days <= SOON_DAYS ? "warning" : "done";
 var day = (ms) => new Date(ms).toLocaleDateString(void 0, { month: "short", day: "numeric" });
 var useCapacity = (trial) => useFetch(capacityPath(trial), { kinds: ["host", "setting"], minIntervalMs: 1e4, pollMs: 6e4, showsError: true });
 function headline3(forecast) {
   const first = firstFull(forecast);
-  if (!forecast.likeHost) return [t65.noHosts];
-  if (first) return [t65.lasts(nameOf2(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
-  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t65.ample, "done"];
+  if (!forecast.likeHost) return [t67.noHosts];
+  if (first) return [t67.lasts(nameOf2(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
+  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t67.ample, "done"];
 }
 function Allocated({ row }) {
   const { allocated = 0, capacity = 0 } = row;
@@ -8360,17 +8686,17 @@ function Allocated({ row }) {
   ] });
 }
 function fullIn({ fullInDays: days, points }) {
-  if (days === void 0) return points ? t65.days() : "–";
-  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t65.days(days) }) : t65.days(days);
+  if (days === void 0) return points ? t67.days() : "–";
+  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t67.days(days) }) : t67.days(days);
 }
 var COLUMNS12 = [
-  { id: "what", name: t65.what, cell: nameOf2 },
-  { id: "allocated", name: t65.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
-  { id: "busy", name: t65.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
-  { id: "growth", name: t65.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
-  { id: "full", name: t65.fullIn, share: 1.1, cell: fullIn },
-  { id: "range", name: t65.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t65.between(t65.days(earliestDays), t65.days(latestDays)) },
-  { id: "then", name: t65.then, share: 2, wide: true, cell: ({ pool }) => pool ? t65.poolFull : t65.hostsFull }
+  { id: "what", name: t67.what, cell: nameOf2 },
+  { id: "allocated", name: t67.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
+  { id: "busy", name: t67.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
+  { id: "growth", name: t67.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
+  { id: "full", name: t67.fullIn, share: 1.1, cell: fullIn },
+  { id: "range", name: t67.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t67.between(t67.days(earliestDays), t67.days(latestDays)) },
+  { id: "then", name: t67.then, share: 2, wide: true, cell: ({ pool }) => pool ? t67.poolFull : t67.hostsFull }
 ];
 function Capacity() {
   const trial = useTrial();
@@ -8381,13 +8707,13 @@ function Capacity() {
   return a($, { children: [
     a("div", { class: "verdict", children: [
       sign2 && a(StateIcon, { state: sign2 }),
-      a(Heading, { title: title3, children: likeHost && a("p", { children: [t65.hosts(hosts3, reserveHosts), !availableAt && t65.growing(historyDays)].filter(Boolean).join(" · ") }) })
+      a(Heading, { title: title3, children: likeHost && a("p", { children: [t67.hosts(hosts3, reserveHosts), !availableAt && t67.growing(historyDays)].filter(Boolean).join(" · ") }) })
     ] }),
     isTrial && a(TrialNotice, { trial, unplaceable: forecast.unplaceableVms }),
     a(Growth, { forecast }),
     a("section", { children: [
-      a("h2", { children: t65.table }),
-      a(Table, { secondary: true, name: t65.table, columns: COLUMNS12, rows: resources, id: idOf }),
+      a("h2", { children: t67.table }),
+      a(Table, { secondary: true, name: t67.table, columns: COLUMNS12, rows: resources, id: idOf }),
       silent && a("p", { class: "hint", children: text2.charts.silent(silent) })
     ] }),
     !isTrial && likeHost && a(OneMoreHost, { like: likeHost }),
@@ -8402,7 +8728,7 @@ function Growth({ forecast }) {
   const format2 = (value) => amount3(shown2, value);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t65.chart }),
+      a("h2", { children: t67.chart }),
       a(Choices, { name: text2.forecast.resource, current: idOf(shown2), choices: resources.map((row) => ({ value: idOf(row), label: nameOf2(row) })), choose: (resource) => setQuery({ resource }) })
     ] }),
     a(
@@ -8415,7 +8741,7 @@ function Growth({ forecast }) {
           { name: text2.forecast.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(capacity, t65.full(format2(capacity)), measured, format2),
+        levels: levelsOf(capacity, t67.full(format2(capacity)), measured, format2),
         format: format2,
         formatTime: day
       }
@@ -8423,28 +8749,28 @@ function Growth({ forecast }) {
   ] });
 }
 function TrialNotice({ trial, unplaceable }) {
-  const title3 = t65.trial(Number(trial.addHosts), Number(trial.addVms));
-  const effect = unplaceable ? `${t65.unplaceable(unplaceable)} ${t65.tryEffect}` : t65.tryEffect;
-  return a(Tasks, { label: t65.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t65.try, () => openTrial(trial)), link(t65.endTrial, "/capacity")] }] });
+  const title3 = t67.trial(Number(trial.addHosts), Number(trial.addVms));
+  const effect = unplaceable ? `${t67.unplaceable(unplaceable)} ${t67.tryEffect}` : t67.tryEffect;
+  return a(Tasks, { label: t67.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t67.try, () => openTrial(trial)), link(t67.endTrial, "/capacity")] }] });
 }
 function OneMoreHost({ like }) {
   const larger = useCapacity(ONE_MORE_HOST).value;
-  const effect = larger && !larger.availableAt ? `${t65.withIt(headline3(larger)[0])} ${t65.other}` : t65.other;
+  const effect = larger && !larger.availableAt ? `${t67.withIt(headline3(larger)[0])} ${t67.other}` : t67.other;
   return a("section", { children: [
-    a("h2", { children: t65.help }),
-    a(Tasks, { label: t65.help, tasks: [{ title: t65.addHost(like), level: "info", effect, actions: button2(t65.try, () => openTrial(ONE_MORE_HOST)) }] })
+    a("h2", { children: t67.help }),
+    a(Tasks, { label: t67.help, tasks: [{ title: t67.addHost(like), level: "info", effect, actions: button2(t67.try, () => openTrial(ONE_MORE_HOST)) }] })
   ] });
 }
 
 // src/act/price.tsx
-var t66 = text2.prices;
+var t68 = text2.prices;
 var number = (typed = "") => typed.trim() ? Number(typed) : void 0;
 var hostFields = (price) => [
-  { name: "purchase", label: t66.purchase, ...moneyField(), value: moneyInput(price.purchaseMicros), path: "purchaseMicros" },
-  { name: "monthly", label: t66.monthly, ...moneyField(), hint: t66.monthlyHint, value: moneyInput(price.monthlyMicros), path: "monthlyMicros" },
-  { name: "years", label: t66.years, kind: "number", value: price.years?.toString(), placeholder: "5" },
-  { name: "watts", label: t66.watts, kind: "number", value: price.watts?.toString() },
-  { name: "bought", label: t66.bought, format: [/^\d{4}-\d\d-\d\d$/, t66.boughtFormat], value: price.boughtAt?.slice(0, 10), path: "boughtAt" }
+  { name: "purchase", label: t68.purchase, ...moneyField(), value: moneyInput(price.purchaseMicros), path: "purchaseMicros" },
+  { name: "monthly", label: t68.monthly, ...moneyField(), hint: t68.monthlyHint, value: moneyInput(price.monthlyMicros), path: "monthlyMicros" },
+  { name: "years", label: t68.years, kind: "number", value: price.years?.toString(), placeholder: "5" },
+  { name: "watts", label: t68.watts, kind: "number", value: price.watts?.toString() },
+  { name: "bought", label: t68.bought, format: [/^\d{4}-\d\d-\d\d$/, t68.boughtFormat], value: price.boughtAt?.slice(0, 10), path: "boughtAt" }
 ];
 function setHostPrices(prices) {
   const hosts3 = prices.map(({ host }) => host);
@@ -8452,7 +8778,7 @@ function setHostPrices(prices) {
     a(
       ActionDialog,
       {
-        title: t66.setTitle(hosts3),
+        title: t68.setTitle(hosts3),
         verb: text2.form.save,
         edits: true,
         fields: hostFields(prices.length === 1 && prices[0] || {}),
@@ -8466,14 +8792,14 @@ function setHostPrices(prices) {
           watts: number(v3.watts),
           monthlyMicros: toMicros(v3.monthly)
         }),
-        children: a("p", { children: t66.setEffect })
+        children: a("p", { children: t68.setEffect })
       }
     )
   );
 }
 function removeHostPrice({ host }) {
   openDialog(
-    a(ActionDialog, { title: t66.removeTitle(host), verb: t66.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t66.removeEffect }) })
+    a(ActionDialog, { title: t68.removeTitle(host), verb: t68.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t68.removeEffect }) })
   );
 }
 function setPowerPrice(microsPerKwh) {
@@ -8481,10 +8807,10 @@ function setPowerPrice(microsPerKwh) {
     a(
       ActionDialog,
       {
-        title: t66.powerTitle,
+        title: t68.powerTitle,
         edits: true,
         verb: text2.form.save,
-        fields: [{ name: "price", label: t66.kwh, ...moneyField(), hint: t66.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
+        fields: [{ name: "price", label: t68.kwh, ...moneyField(), hint: t68.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
         command: ({ price }) => novacron("price power", [price || "none"]),
         run: ({ price }) => change("POST", "/v1/prices/power", { microsPerKwh: toMicros(price) })
       }
@@ -8496,15 +8822,15 @@ function setExtraPrice(provider) {
     a(
       ActionDialog,
       {
-        title: t66.correctTitle(provider),
+        title: t68.correctTitle(provider),
         verb: text2.form.save,
         fields: [
-          { name: "extra", label: t66.extra, kind: "select", options: [["disk", t66.disk], ["address", t66.address], ["egress", t66.egress]], value: "disk" },
-          { name: "price", label: t66.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
+          { name: "extra", label: t68.extra, kind: "select", options: [["disk", t68.disk], ["address", t68.address], ["egress", t68.egress]], value: "disk" },
+          { name: "price", label: t68.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
         ],
         command: ({ extra: extra2, price }) => novacron(`price ${extra2}`, [provider, price ? `${price}${extra2 === "address" ? "/h" : ""}` : "none"]),
         run: ({ extra: extra2, price }) => change("POST", urlPath`/v1/providers/${provider}:setExtraPrice`, { extra: extra2, micros: toMicros(price) }),
-        children: a("p", { children: t66.correctEffect })
+        children: a("p", { children: t68.correctEffect })
       }
     )
   );
@@ -8513,39 +8839,39 @@ var doubtsOf = ({ tariffs = [] }) => tariffs.flatMap(({ region, doubt }) => doub
 function acceptPrices(provider) {
   const name2 = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t66.acceptTitle(name2), verb: t66.accept, command: () => novacron("provider update", [name2]), run: () => change("PATCH", urlPath`/v1/providers/${name2}`), children: [
+    a(ActionDialog, { title: t68.acceptTitle(name2), verb: t68.accept, command: () => novacron("provider update", [name2]), run: () => change("PATCH", urlPath`/v1/providers/${name2}`), children: [
       a("p", { children: [
         doubtsOf(provider).join("; "),
         "."
       ] }),
-      a("p", { children: t66.acceptEffect })
+      a("p", { children: t68.acceptEffect })
     ] })
   );
 }
 
 // src/pages/cost/commitments.tsx
-var t67 = text2.commitments;
+var t69 = text2.commitments;
 var nameOf3 = ({ provider, region, family: family2 }) => `${provider}/${region}/${family2}`;
 var path9 = (name2) => `/v1/commitments/${name2.split("/").map(encodeURIComponent).join("/")}`;
-var DAY2 = { field: { format: [/^\d{4}-\d\d-\d\d$/, t67.dateFormat] }, show: (time) => time.slice(0, 10), parse: (day2) => `${day2.trim()}T00:00:00Z` };
+var DAY2 = { field: { format: [/^\d{4}-\d\d-\d\d$/, t69.dateFormat] }, show: (time) => time.slice(0, 10), parse: (day2) => `${day2.trim()}T00:00:00Z` };
 function add(providers2) {
   const regions = [...new Set(providers2.flatMap(({ tariffs = [] }) => tariffs.map(({ region = "" }) => region)))];
   edit({
     kind: "commitment",
-    title: t67.add,
-    adjust: { region: { suggestions: regions }, family: { format: [/^\w[\w.-]*$/, t67.familyHint] }, until: { codec: DAY2 } },
+    title: t69.add,
+    adjust: { region: { suggestions: regions }, family: { format: [/^\w[\w.-]*$/, t69.familyHint] }, until: { codec: DAY2 } },
     initial: { provider: providers2[0]?.name ?? "", region: regions[0] ?? "" },
-    children: a("p", { children: t67.addEffect })
+    children: a("p", { children: t69.addEffect })
   });
 }
-var changeTerms = (row) => edit({ kind: "commitment", object: row, title: t67.changeTitle(nameOf3(row)), adjust: { until: { codec: DAY2 } } });
+var changeTerms = (row) => edit({ kind: "commitment", object: row, title: t69.changeTitle(nameOf3(row)), adjust: { until: { codec: DAY2 } } });
 var remove = (name2) => openDialog(
-  a(ActionDialog, { title: t67.removeTitle(name2), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name2]), run: () => change("DELETE", path9(name2)), children: a("p", { children: t67.removeEffect }) })
+  a(ActionDialog, { title: t69.removeTitle(name2), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name2]), run: () => change("DELETE", path9(name2)), children: a("p", { children: t69.removeEffect }) })
 );
 var COLUMNS13 = [
-  { id: "name", name: t67.family, share: 2, sortKey: nameOf3, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf3(row) }) },
-  { id: "used", name: t67.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
-  { id: "ends", name: t67.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+  { id: "name", name: t69.family, share: 2, sortKey: nameOf3, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf3(row) }) },
+  { id: "used", name: t69.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
+  { id: "ends", name: t69.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -8561,19 +8887,19 @@ function Commitments({ providers: providers2 }) {
   if (!providers2.length || !rows) return null;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t67.title }),
-      a(ActionGroup, { children: a(AdminButton, { label: t67.add, act: () => add(providers2) }) })
+      a("h2", { children: t69.title }),
+      a(ActionGroup, { children: a(AdminButton, { label: t69.add, act: () => add(providers2) }) })
     ] }),
-    a("p", { class: "hint", children: t67.what }),
-    rows.length > 0 && a(Table, { secondary: true, name: t67.title, columns: COLUMNS13, rows, id: nameOf3, order: "name" })
+    a("p", { class: "hint", children: t69.what }),
+    rows.length > 0 && a(Table, { secondary: true, name: t69.title, columns: COLUMNS13, rows, id: nameOf3, order: "name" })
   ] });
 }
 
 // src/pages/cost/compare.tsx
-var t68 = text2.prices;
-var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t68.ownHosts(hosts3);
+var t70 = text2.prices;
+var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t70.ownHosts(hosts3);
 var COLUMNS14 = [
-  { id: "place", name: t68.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
+  { id: "place", name: t70.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
   { id: "country", name: text2.candidates.country, share: 0.6, wide: true, cell: ({ country }) => country },
   { id: "machine", name: text2.providers.machine, share: 1.2, cell: ({ machine }) => machine },
   { id: "cpus", name: text2.columns.cpus, share: 0.5, number: true, wide: true, cell: ({ vcpus }) => vcpus },
@@ -8584,8 +8910,8 @@ var COLUMNS14 = [
 function Compare() {
   const [typed, setTyped] = s({ vcpus: "4", gib: "16", where: "" });
   const [vcpus, memoryMib, where] = [Math.floor(Number(typed.vcpus)) || 0, Math.round(Number(typed.gib) * 1024) || 0, words(typed.where)];
-  const query = new URLSearchParams([["vcpus", `${vcpus}`], ["memoryMib", `${memoryMib}`], ...where.map((country) => ["countries", country])]);
-  const { value, error } = useFetch(`/v1/prices:compare?${query}`, { kinds: ["host", "host price", "power price", "provider", "region"], showsError: true });
+  const query2 = new URLSearchParams([["vcpus", `${vcpus}`], ["memoryMib", `${memoryMib}`], ...where.map((country) => ["countries", country])]);
+  const { value, error } = useFetch(`/v1/prices:compare?${query2}`, { kinds: ["host", "host price", "power price", "provider", "region"], showsError: true });
   const input = (name2, label3, placeholder) => a("label", { children: [
     label3,
     " ",
@@ -8593,15 +8919,15 @@ function Compare() {
   ] });
   return a("section", { class: "compare", children: [
     a("header", { children: [
-      a("h2", { children: t68.compare }),
+      a("h2", { children: t70.compare }),
       input("vcpus", text2.columns.cpus),
       input("gib", text2.providers.gib),
-      input("where", t68.countries, text2.create.any)
+      input("where", t70.countries, text2.create.any)
     ] }),
     error !== void 0 && !value && a("p", { class: "wrong", children: errorMessage(error) }),
-    value && a(Table, { secondary: true, name: t68.compare, columns: COLUMNS14, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t68.noQuotes }) }),
+    value && a(Table, { secondary: true, name: t70.compare, columns: COLUMNS14, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t70.noQuotes }) }),
     value?.omitted && a("p", { class: "hint below", children: [
-      t68.omitted,
+      t70.omitted,
       ": ",
       value.omitted.join("; ")
     ] }),
@@ -8610,7 +8936,7 @@ function Compare() {
 }
 
 // src/pages/cost/prices.tsx
-var t69 = text2.prices;
+var t71 = text2.prices;
 function Prices() {
   const providers2 = useProviders2();
   return a($, { children: [
@@ -8622,18 +8948,18 @@ function Prices() {
 }
 var HOSTS = [
   { id: "host", name: text2.columns.host, sortKey: ({ host }) => host, cell: ({ host }) => a("a", { href: urlPath`/hosts/${host}`, children: host }) },
-  { id: "purchase", name: t69.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t69.over(roundMoney(purchaseMicros), years) },
-  { id: "watts", name: t69.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
-  { id: "other", name: t69.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
-  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t69.unpriced }) },
-  { id: "example", name: t69.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
+  { id: "purchase", name: t71.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t71.over(roundMoney(purchaseMicros), years) },
+  { id: "watts", name: t71.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
+  { id: "other", name: t71.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
+  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t71.unpriced }) },
+  { id: "example", name: t71.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.2,
     cell: (row) => a($, { children: [
-      row.priced && a(AdminButton, { danger: true, label: t69.remove, act: () => removeHostPrice(row) }),
-      a(AdminButton, { label: t69.set, act: () => setHostPrices([row]) })
+      row.priced && a(AdminButton, { danger: true, label: t71.remove, act: () => removeHostPrice(row) }),
+      a(AdminButton, { label: t71.set, act: () => setHostPrices([row]) })
     ] })
   }
 ];
@@ -8646,34 +8972,34 @@ function OwnHosts() {
   const admin = hasRole("admin", "cluster");
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t69.hosts }),
+      a("h2", { children: t71.hosts }),
       a(ActionGroup, { children: [
-        value && a(AdminButton, { label: t69.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
-        picked.length > 0 && a(AdminButton, { label: t69.setMany(picked.length), act: () => setHostPrices(picked) })
+        value && a(AdminButton, { label: t71.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
+        picked.length > 0 && a(AdminButton, { label: t71.setMany(picked.length), act: () => setHostPrices(picked) })
       ] }),
-      !admin && power2 && t69.power(unitPrice(power2))
+      !admin && power2 && t71.power(unitPrice(power2))
     ] }),
-    a("p", { class: "hint", children: t69.hostsHint }),
-    a(Table, { secondary: true, name: t69.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
+    a("p", { class: "hint", children: t71.hostsHint }),
+    a(Table, { secondary: true, name: t71.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
   ] });
 }
 var extra = (id2, field) => ({
   id: id2,
-  name: t69[id2],
+  name: t71[id2],
   number: true,
   wide: id2 !== "disk",
   share: 1.2,
-  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t69.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
+  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t71.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
 });
 var place2 = ({ provider, region }) => `${provider.name}/${region}`;
 var TARIFFS = [
   { id: "region", name: text2.providers.region, share: 1.4, sortKey: place2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider.name}`, children: place2(row) }) },
-  { id: "percent", name: t69.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
+  { id: "percent", name: t71.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
   extra("disk", "diskMicrosPerGibMonth"),
   extra("address", "addressMicrosPerHour"),
   extra("egress", "egressMicrosPerGib"),
-  { id: "stopped", name: t69.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t69.stoppedWords[stopped2] },
-  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t69.correct, act: () => setExtraPrice(provider.name ?? "") }) }
+  { id: "stopped", name: t71.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t71.stoppedWords[stopped2] },
+  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t71.correct, act: () => setExtraPrice(provider.name ?? "") }) }
 ];
 function Tariffs({ providers: providers2 }) {
   const rows = providers2.flatMap((provider) => (provider.tariffs ?? []).map((tariff) => ({ ...tariff, provider })));
@@ -8688,26 +9014,33 @@ function Tariffs({ providers: providers2 }) {
       " ",
       text2.decisions.doubts(doubtsOf(provider)),
       " ",
-      a(AdminButton, { label: t69.accept, act: () => acceptPrices(provider) })
+      a(AdminButton, { label: t71.accept, act: () => acceptPrices(provider) })
     ] }, provider.name)),
-    a("p", { class: "hint", children: t69.tariffsHint }),
+    a("p", { class: "hint", children: t71.tariffsHint }),
     a(Table, { secondary: true, name: text2.pages.providers ?? "", columns: TARIFFS, rows, id: place2, order: "region" })
   ] });
 }
 
 // src/pages/cost/rows.ts
-var t70 = text2.cost;
+var t72 = text2.cost;
 var GROUPINGS = ["provider", "project", "label"];
 var isCurrent = ({ month, months }) => month === (months?.at(-1) ?? month);
 function rowName(row, by) {
-  if (row.unused) return t70.unused;
-  if (by === "provider") return row.provider || t70.own;
-  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t70.unlabelled;
-  return row.deleted ? t70.deleted(row.project ?? "") : row.project ?? "";
+  if (row.unused) return t72.unused;
+  if (by === "provider") return row.provider || t72.own;
+  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t72.unlabelled;
+  return row.deleted ? t72.deleted(row.project ?? "") : row.project ?? "";
 }
 var spent = (row, day2 = 0) => Number((day2 ? row.dayMicros?.[day2 - 1] : row.totalMicros) ?? 0);
 var expected2 = (row, day2 = 0) => day2 ? spent(row, day2) + Number(row.expectedDayMicros?.[day2 - 1] ?? 0) : Number(row.expectedMicros ?? 0);
 var sum = (rows, amount4) => rows.reduce((total2, row) => total2 + amount4(row), 0);
+
+// src/ui/save-file.ts
+function saveFile(name2, content) {
+  const link4 = Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: name2 });
+  link4.click();
+  setTimeout(() => URL.revokeObjectURL(link4.href), 6e4);
+}
 
 // src/pages/cost/csv.ts
 var HEAD = ["month", "project", "provider", "region", "label_key", "label_value", "own_hosts", "rented", "total", "expected", "currency"];
@@ -8722,13 +9055,11 @@ async function downloadCsv(month) {
   ]);
   const file2 = new Blob([HEAD, ...lines3].map((cells2) => `${cells2.join(",")}\r
 `), { type: "text/csv" });
-  const link4 = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file2), download: `cost-${month}.csv` });
-  link4.click();
-  setTimeout(() => URL.revokeObjectURL(link4.href), 6e4);
+  saveFile(`cost-${month}.csv`, file2);
 }
 
 // src/pages/cost/days.tsx
-var t71 = text2.cost;
+var t73 = text2.cost;
 var COLOURS = 5;
 var LABEL_DAYS = 4;
 function toSeries(rows, by) {
@@ -8740,7 +9071,7 @@ function toSeries(rows, by) {
   return [
     ...all.filter(grey).map((row) => one2(row, row.unused ? "series-unused" : "series-own")),
     ...coloured.map((row, index) => one2(row, `series-${index + 1}`)),
-    ...rest.length ? [{ name: t71.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
+    ...rest.length ? [{ name: t73.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
   ];
 }
 function moveFocus3(event) {
@@ -8757,28 +9088,28 @@ function Days({ costs, rows, by, day: chosen }) {
   const highest = Math.max(1, ...totals);
   const segment = (style, { colour }, amount4) => amount4 > 0 && a("span", { class: style, style: { "--colour": `var(--${colour})`, height: `${100 * amount4 / highest}%` } }, style + colour);
   const bar = (day2) => {
-    const label3 = t71.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
+    const label3 = t73.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
     return a("button", { type: "button", title: label3, "aria-label": label3, "aria-pressed": day2 === chosen, tabIndex: day2 === (chosen || today || 1) ? 0 : -1, onClick: () => setQuery({ day: day2 === chosen ? "" : String(day2) }), children: series.flatMap((one2) => [segment("spent", one2, sum(one2.rows, (row) => spent(row, day2))), segment("ahead", one2, sum(one2.rows, (row) => expected2(row, day2) - spent(row, day2)))]) }, day2);
   };
-  const onAxis = (day2) => day2 === today ? a("b", { children: t71.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
+  const onAxis = (day2) => day2 === today ? a("b", { children: t73.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t71.days }),
-      a(Choices, { name: t71.stack, choices: GROUPINGS.map((value) => ({ value, label: t71.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
+      a("h2", { children: t73.days }),
+      a(Choices, { name: t73.stack, choices: GROUPINGS.map((value) => ({ value, label: t73.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
       a("ul", { class: "legend", children: series.map(({ name: name2, colour, rows: rows2 }) => a("li", { style: { "--colour": `var(--${colour})` }, children: [
         name2,
         " ",
         a("b", { children: roundMoney(sum(rows2, (row) => expected2(row, chosen))) })
       ] }, colour)) })
     ] }),
-    a("div", { class: "days", role: "group", "aria-label": t71.days, onKeyDown: moveFocus3, children: days.map(bar) }),
+    a("div", { class: "days", role: "group", "aria-label": t73.days, onKeyDown: moveFocus3, children: days.map(bar) }),
     a("div", { class: "dates", "aria-hidden": "true", children: days.map((day2) => a("span", { children: onAxis(day2) }, day2)) }),
-    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t71.labelHint })
+    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t73.labelHint })
   ] });
 }
 
 // src/pages/cost/decisions.tsx
-var t72 = text2.decisions;
+var t74 = text2.decisions;
 var SHOWN2 = 3;
 var NEARLY = 0.8;
 var link2 = (label3, address2) => a("a", { class: "button", href: address2, children: label3 });
@@ -8786,23 +9117,23 @@ var mostTaken = (budget2) => Math.max(Number(budget2.takenMicros ?? 0), Number(b
 var share = (budget2) => budget2.budgetMicros === void 0 || !mostTaken(budget2) ? 0 : mostTaken(budget2) / Number(budget2.budgetMicros);
 function aboutBudget(budget2) {
   const [name2, taken2, limit, over] = [ownerOf(budget2), money(mostTaken(budget2)), money(budget2.budgetMicros), share(budget2) > 1];
-  const use = mostTaken(budget2) > Number(budget2.takenMicros ?? 0) ? t72.useNext(taken2, limit) : t72.use(taken2, limit, lastDay(budget2.month));
+  const use = mostTaken(budget2) > Number(budget2.takenMicros ?? 0) ? t74.useNext(taken2, limit) : t74.use(taken2, limit, lastDay(budget2.month));
   return {
     id: ownerPath(budget2),
     level: over ? "critical" : "warning",
-    title: over ? t72.exceeded(name2) : t72.taken(name2, percent(Math.floor(100 * share(budget2)), 100)),
-    effect: `${use} ${over ? t72.over : t72.nearly}`,
+    title: over ? t74.exceeded(name2) : t74.committedShare(name2, percent(Math.floor(100 * share(budget2)), 100)),
+    effect: `${use} ${over ? t74.over : t74.nearly}`,
     actions: a($, { children: [
       a(ChangeBudget, { budget: budget2 }),
-      budget2.project ? link2(t72.showVms, `/vms?q=project:${budget2.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget2))
+      budget2.project ? link2(t74.showVms, `/vms?q=project:${budget2.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget2))
     ] })
   };
 }
 var aboutDoubts = (provider) => ({
   id: `prices ${provider.name}`,
   level: "warning",
-  title: t72.doubted(provider.name ?? ""),
-  effect: t72.doubts(doubtsOf(provider)),
+  title: t74.doubted(provider.name ?? ""),
+  effect: t74.doubts(doubtsOf(provider)),
   actions: hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => acceptPrices(provider), children: text2.prices.accept })
 });
 var aboutPause = ({ name: name2 }) => ({
@@ -8818,9 +9149,9 @@ function Decisions({ plan: plan2, unpriced }) {
   const all = [...budgets2.sort((a6, b) => share(b) - share(a6)).map(aboutBudget), ...providers2.filter((provider) => doubtsOf(provider).length).map(aboutDoubts)];
   all.push(...projects2.filter(({ advice }) => advice?.paused).map(aboutPause));
   if (plan2?.changes) all.push({ id: "advice", level: "info", title: planTitle(plan2), effect: planBound(plan2), actions: link2(text2.advice.show, "/cost/advice") });
-  if (unpriced) all.push({ id: "hosts", level: "info", title: t72.unpriced(unpriced), effect: t72.unpricedEffect, actions: link2(t72.showPrices, "/cost/prices") });
+  if (unpriced) all.push({ id: "hosts", level: "info", title: t74.unpriced(unpriced), effect: t74.unpricedEffect, actions: link2(t74.showPrices, "/cost/prices") });
   if (!all.length) return null;
-  return a("ul", { class: "problems", "aria-label": t72.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+  return a("ul", { class: "problems", "aria-label": t74.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
     a(StateIcon, { state: level }),
     a("div", { children: [
       a("h2", { children: title3 }),
@@ -8831,11 +9162,11 @@ function Decisions({ plan: plan2, unpriced }) {
 }
 
 // src/pages/cost/tables.tsx
-var t73 = text2.cost;
+var t75 = text2.cost;
 var DEAREST = 6;
 function CostTable({ costs, by, day: day2 }) {
   const rows = costs.costs ?? [];
-  const title3 = day2 ? t73.on(t73.groups[by], dayName(costs.month, day2)) : t73.groups[by];
+  const title3 = day2 ? t75.on(t75.groups[by], dayName(costs.month, day2)) : t75.groups[by];
   const current = isCurrent(costs);
   const showsBudgets = current && !day2 && by === "project";
   const name2 = (row) => by === "project" && !row.unused && !row.deleted ? a("a", { href: urlPath`/projects/${row.project}`, children: row.project }) : a("span", { title: rowName(row, by), children: rowName(row, by) });
@@ -8845,15 +9176,15 @@ function CostTable({ costs, by, day: day2 }) {
     { id: "budget", name: text2.budgets.budget, number: true, share: 0.8, wide: true, cell: ({ budget: budget2 }) => budget2?.budgetMicros && roundMoney(budget2.budgetMicros) }
   ];
   const columns7 = [
-    { id: "name", name: t73.groupings[by], share: 1.7, cell: name2, total: t73.columns.total },
-    amounts("spent", current ? t73.columns.soFar : t73.columns.cost, spent),
-    ...current ? [amounts("expected", t73.columns.expected, expected2)] : [],
+    { id: "name", name: t75.groupings[by], share: 1.7, cell: name2, total: t75.columns.total },
+    amounts("spent", current ? t75.columns.soFar : t75.columns.cost, spent),
+    ...current ? [amounts("expected", t75.columns.expected, expected2)] : [],
     ...showsBudgets ? budgets2 : []
   ];
   return a("section", { children: [
     a("h2", { children: title3 }),
     a(Table, { secondary: true, name: title3, columns: columns7, rows, id: (row) => rowName(row, by) }),
-    showsBudgets && a("p", { class: "hint wide", children: t73.rentedOnly })
+    showsBudgets && a("p", { class: "hint wide", children: t75.rentedOnly })
   ] });
 }
 function DearestVms() {
@@ -8870,14 +9201,14 @@ function DearestVms() {
     { id: "use", name: text2.columns.use, share: 1.4, cell: use }
   ];
   return a("section", { children: [
-    a("h2", { children: t73.dearest }),
-    a(Table, { secondary: true, name: t73.dearest, columns: columns7, rows: rows?.costs ?? [], id: ({ project: project2, vm }) => `${project2}/${vm}`, empty: rows && a("p", { children: t73.noVms }) }),
-    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t73.allVms }) })
+    a("h2", { children: t75.dearest }),
+    a(Table, { secondary: true, name: t75.dearest, columns: columns7, rows: rows?.costs ?? [], id: ({ project: project2, vm }) => `${project2}/${vm}`, empty: rows && a("p", { children: t75.noVms }) }),
+    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t75.allVms }) })
   ] });
 }
 
 // src/pages/cost/summary.tsx
-var t74 = text2.cost;
+var t76 = text2.cost;
 function Summary({ costs, plan: plan2 }) {
   const { month } = costs;
   const [askedBy, askedDay] = [useQuery("by"), Number(useQuery("day"))];
@@ -8895,16 +9226,16 @@ function Summary({ costs, plan: plan2 }) {
         current && !day2 && by !== "label" ? a(DearestVms, {}) : groups2 && a(CostTable, { costs: groups2, by: other, day: day2 })
       ] }),
       a("div", { class: "actions", children: [
-        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t74.wholeMonth }),
-        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t74.download })
+        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t76.wholeMonth }),
+        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t76.download })
       ] })
-    ] }) : a("p", { class: "hint", children: !current ? t74.emptyMonth : session.get()?.project ? t74.emptyMember : t74.emptyAdmin }),
+    ] }) : a("p", { class: "hint", children: !current ? t76.emptyMonth : session.get()?.project ? t76.emptyMember : t76.emptyAdmin }),
     !day2 && a(Command, { line: novacron("cost list", [], { month }) })
   ] });
 }
 
 // src/pages/cost/page.tsx
-var t75 = text2.cost;
+var t77 = text2.cost;
 var TITLE7 = text2.pages.cost ?? "";
 function CostPage({ names: [part] }) {
   const tab = costTabs().find(([id2]) => id2 === part)?.[0] ?? "summary";
@@ -8918,7 +9249,7 @@ function CostPage({ names: [part] }) {
     a("div", { class: "verdict", children: [
       a(Heading, { title: costs ? headline4(costs) : TITLE7, children: [
         costs ? a(About, { costs, before }) : error === void 0 ? text2.footer.connecting : errorMessage(error),
-        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t75.current })
+        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t77.current })
       ] }),
       tab === "summary" && now3?.months?.includes(shown2) && a(MonthSwitch, { month: shown2, months: now3.months })
     ] }),
@@ -8928,16 +9259,16 @@ function CostPage({ names: [part] }) {
 }
 function headline4(costs) {
   const [amount4, month] = [isCurrent(costs) ? costs.expectedMicros : costs.totalMicros, monthName(costs.month)];
-  if (!Number(amount4 ?? 0)) return t75.free(month);
-  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t75.spent(roundMoney(amount4), month);
+  if (!Number(amount4 ?? 0)) return t77.free(month);
+  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t77.spent(roundMoney(amount4), month);
 }
 function About({ costs, before }) {
   const previous = useCosts(before ? { month: before, by: "provider" } : void 0).value;
   const project2 = session.get()?.project;
   const parts = [
-    isCurrent(costs) && Number(costs.expectedMicros) && t75.soFar(roundMoney(costs.totalMicros)),
-    previous && Number(previous.totalMicros) && t75.before(roundMoney(previous.totalMicros), monthName(previous.month)),
-    project2 ? t75.countedIn(project2) : t75.counted
+    isCurrent(costs) && Number(costs.expectedMicros) && t77.soFar(roundMoney(costs.totalMicros)),
+    previous && Number(previous.totalMicros) && t77.before(roundMoney(previous.totalMicros), monthName(previous.month)),
+    project2 ? t77.countedIn(project2) : t77.counted
   ];
   return a("p", { children: parts.filter(Boolean).join(" · ") });
 }
@@ -8945,9 +9276,9 @@ function MonthSwitch({ month, months }) {
   const step = (label3, sign2, to) => a("button", { type: "button", class: "quiet", "aria-label": label3, disabled: !to, onClick: () => setQuery({ month: to === months.at(-1) ? "" : to ?? "", day: "" }), children: sign2 });
   const at = months.indexOf(month);
   return a("div", { class: "month", children: [
-    step(t75.earlier, "‹", months[at - 1]),
+    step(t77.earlier, "‹", months[at - 1]),
     a("b", { "aria-live": "polite", children: monthAndYear(month) }),
-    step(t75.later, "›", months[at + 1])
+    step(t77.later, "›", months[at + 1])
   ] });
 }
 
@@ -8988,6 +9319,8 @@ var createOptions = (v3, defaults) => ({
   failover: unless3(defaults.failover ?? "", v3.failover),
   "run-policy": unless3("on_failure", v3.runPolicy),
   "failover-priority": v3.priority,
+  [orderOption(v3.startDelay)]: words(v3.startAfter),
+  "start-delay": words(v3.startAfter).length > 0 && Boolean(delaySeconds(v3.startDelay)) && v3.startDelay,
   pool: v3.pool,
   encrypt: v3.encrypt === "true",
   host: v3.host,
@@ -9008,7 +9341,7 @@ var createOptions = (v3, defaults) => ({
 });
 
 // src/pages/create/plan.tsx
-var t76 = text2.create;
+var t78 = text2.create;
 var DEBOUNCE_MS3 = 300;
 var SHOWN3 = 12;
 function toPlan(vm) {
@@ -9034,30 +9367,30 @@ function usePlan2(values) {
 }
 function PlanPanel({ plan: { vm, error }, image, rents: rents2, budget: budget2 }) {
   const hosts3 = useCandidates(vm?.hosts ?? [], rents2);
-  return a("aside", { class: "plan", "aria-label": t76.plan, "aria-live": "polite", children: [
-    a("h2", { children: t76.plan }),
-    !image && a("p", { class: "hint", children: t76.planHint }),
-    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t76.planFields : errorMessage(error) }),
+  return a("aside", { class: "plan", "aria-label": t78.plan, "aria-live": "polite", children: [
+    a("h2", { children: t78.plan }),
+    !image && a("p", { class: "hint", children: t78.planHint }),
+    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t78.planFields : errorMessage(error) }),
     vm && a(PlanResult, { vm }),
     rents2 && budget2?.budgetMicros && a("p", { class: "lead", children: text2.budgets.left(budget2.project ?? "", money(Math.max(0, Number(budget2.budgetMicros) - Number(budget2.takenMicros ?? 0)))) }),
     a(LimitsLink, { message: [vm?.message ?? "", ...error instanceof ApiError ? Object.values(error.fields) : []].join(" ") }),
     a(Candidates, { hosts: hosts3.slice(0, SHOWN3), chosen: vm?.host }),
-    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t76.moreHosts(hosts3.length - SHOWN3) })
+    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t78.moreHosts(hosts3.length - SHOWN3) })
   ] });
 }
 function LimitsLink({ message }) {
   const project2 = /(?:not offered to|over the budget of) project ([a-z0-9-]+)/.exec(message)?.[1];
   if (!project2 || !hasRole("admin", "cluster")) return null;
-  return a("p", { children: a("a", { href: urlPath`/projects/${project2}`, children: t76.openProject(project2) }) });
+  return a("p", { children: a("a", { href: urlPath`/projects/${project2}`, children: t78.openProject(project2) }) });
 }
 function PlanResult({ vm }) {
   if (vm.action === "refused") return a("p", { class: "wrong", children: formatMessage(vm.message) });
-  if (vm.action !== "create") return a("p", { class: "wrong", children: t76.exists(vm.name ?? "") });
+  if (vm.action !== "create") return a("p", { class: "wrong", children: t78.exists(vm.name ?? "") });
   const rental = vm.rental;
   return a("p", { class: "answer", children: [
     a(StateIcon, { state: vm.host || !vm.message ? "done" : "warning" }),
     a("span", { children: [
-      vm.host ? t76.goesTo(vm.host) : formatMessage(vm.message) || t76.fine,
+      vm.host ? t78.goesTo(vm.host) : formatMessage(vm.message) || t78.fine,
       vm.costMicrosPerHour && ` ${text2.budgets.price(monthly(vm.costMicrosPerHour))}`,
       rental && a("small", { children: text2.candidates.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour)) })
     ] })
@@ -9065,27 +9398,27 @@ function PlanResult({ vm }) {
 }
 
 // src/pages/create/page.tsx
-var t77 = text.create;
+var t79 = text.create;
 var VM3 = {
   list: "vms",
-  title: t77.title,
-  verb: t77.verb,
+  title: t79.title,
+  verb: t79.verb,
   arrange: (groups2) => groups2,
   planned: (values) => values,
   send: (values) => change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" }),
   command: (values, defaults) => novacron("vm create", [values.name], createOptions(values, defaults))
 };
 var CreateVm = () => a(CreateForm, { of: VM3, children: a("section", { class: "import", children: [
-  a("h2", { children: t77.import }),
-  a("p", { class: "hint", children: t77.importHint }),
+  a("h2", { children: t79.import }),
+  a("p", { class: "hint", children: t79.importHint }),
   a(Command, { line: "novacron vm import web.ova --dry-run" })
 ] }) });
 function useForm({ arrange }) {
   const scope = session.get()?.project;
   const requested = useQuery("project");
   const projects2 = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects;
-  const network = useQuery("network");
-  const { typed, set: set3, discard } = useDraft("create", network ? { network } : void 0);
+  const preset = Object.entries({ network: useQuery("network"), image: useQuery("image") }).filter(([, value]) => value);
+  const { typed, set: set3, discard } = useDraft("create", preset.length ? Object.fromEntries(preset) : void 0);
   const first = requested || scope || "default";
   const project2 = typed.project ?? first;
   const options = useFormOptions(project2);
@@ -9147,7 +9480,7 @@ function CreateForm({ of: of2, children }) {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields2.map(({ name: name2, path: path15 }) => path15 ?? name2)) || t77.fixFields }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields2.map(({ name: name2, path: path15 }) => path15 ?? name2)) || t79.fixFields }),
         a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy2 || !defaults || blocker !== void 0, title: blocker, children: busy2 ? text.form.busy : of2.verb }) }),
         a(Command, { line: of2.command(values, initial) })
       ] }),
@@ -9160,19 +9493,19 @@ function CreateForm({ of: of2, children }) {
 }
 
 // src/pages/events/entries.ts
-var t78 = text2.history;
+var t80 = text2.history;
 var SHOWN4 = 4;
 var shown = (field) => field.kind === "size" && field.value ? mib(toMib(field.value)) : displayValue(field).replaceAll("\n", ", ");
-var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t78.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
-var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t78.edited(label3));
+var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t80.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
+var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t80.edited(label3));
 function vmDifferences(before, after) {
   const [a6, b] = [before.spec, after.spec];
   const comparable = (spec) => fieldsOfSpec(spec).filter(({ kind }) => kind !== "prose" && kind !== "secret" && kind !== "file");
   const now3 = JSON.stringify(a6) === JSON.stringify(b) ? [] : comparable(b);
   const pairs2 = (now3.length ? comparable(a6) : []).flatMap((old) => now3.filter(({ name: name2, value }) => name2 === old.name && value !== old.value).map((field) => [old, field]));
-  const f5 = text2.create.fields;
+  const f6 = text2.create.fields;
   const differences = [
-    ...differing([[text2.columns.name, before.name, after.name], [f5.image, a6.image, b.image], [f5.pool, a6.pool, b.pool], [text2.vmSchedule.label, before.schedule?.times, after.schedule?.times], ...pairs2.map(([old, field]) => [old.label, shown(old), shown(field)])]),
+    ...differing([[text2.columns.name, before.name, after.name], [f6.image, a6.image, b.image], [f6.pool, a6.pool, b.pool], [text2.vmSchedule.label, before.schedule?.times, after.schedule?.times], ...pairs2.map(([old, field]) => [old.label, shown(old), shown(field)])]),
     ...edited([[text2.notes.title, a6.description, b.description]])
   ];
   const reversible = pairs2.filter(([{ name: name2 }]) => name2 !== "rootDiskMib" && name2 !== "disks");
@@ -9184,7 +9517,7 @@ function compare2({ vm, vmBefore, host, hostBefore, kind, verb: verb2 }, inOpera
   if (verb2 !== "changed" || kind !== "vm" && kind !== "host") return inOperation && verb2 === "created" ? void 0 : { differences: [] };
   const found = vm && vmBefore ? vmDifferences(vmBefore, vm) : { differences: host && hostBefore ? hostDifferences(hostBefore, host) : [] };
   if (found.differences.length) return found;
-  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a6, b]) => a6 === b ? [] : t78.arrow(a6, b)).join(", ") };
+  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a6, b]) => a6 === b ? [] : t80.arrow(a6, b)).join(", ") };
   if (inOperation) return void 0;
   if (!vm || !vmBefore) return found;
   return vm.phase === vmBefore.phase && vm.message === vmBefore.message ? void 0 : { ...found, detail: [vm.phase, vm.message].filter(Boolean).join(": ") };
@@ -9209,7 +9542,7 @@ function entries2(events = []) {
     for (const change2 of changes2.filter(({ kind }) => kind !== "operation")) {
       const { vm, vmBefore, kind, project: project2, name: name2 } = change2;
       const operation = kind === "vm" ? byVm.get(`${project2}/${name2}`) ?? operations2.get(vm?.operation) : void 0;
-      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t78.arrow(vmBefore.host, vm.host) : t78.on(vm.host);
+      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t80.arrow(vmBefore.host, vm.host) : t80.on(vm.host);
       const [only3] = byVm.values();
       if (kind === "snapshot" && byVm.size === 1 && only3?.change.operation?.kind === "snapshot") {
         only3.detail = change2.key;
@@ -9225,7 +9558,7 @@ function entries2(events = []) {
 var isEdit = ({ differences }) => differences.length > 0;
 function describe2({ change: { operation, alert, verb: verb2 }, differences, detail }) {
   if (operation) return [kindName(operation), detail].filter(Boolean).join(" ");
-  if (alert) return t78.alert(alert.rule, alert.state);
+  if (alert) return t80.alert(alert.rule, alert.state);
   return differences.join("; ") || detail || verb2;
 }
 
@@ -9260,14 +9593,14 @@ function StepList({ operation }) {
 }
 
 // src/pages/events/list.tsx
-var t79 = text2.history;
+var t81 = text2.history;
 function HistoryList({ entries: entries3, ofOne }) {
-  if (!entries3.length) return a("p", { class: "hint", children: t79.none });
+  if (!entries3.length) return a("p", { class: "hint", children: t81.none });
   return a("ol", { class: "events", children: [...entries3].reverse().map((entry) => a("li", { children: [
     a(Time, { at: entry.at }),
     a("div", { children: [
       a(What, { entry, ofOne }),
-      Boolean(entry.more) && t79.more(entry.more ?? 0),
+      Boolean(entry.more) && t81.more(entry.more ?? 0),
       " ",
       hasRole("operator") && a(Undo, { entry })
     ] }),
@@ -9298,8 +9631,8 @@ function What({ entry, ofOne }) {
 function Undo({ entry: { change: change2, undo } }) {
   const [vm, last] = [vms2.get(change2.object), change2.deleted && change2.vmBefore];
   const button3 = (label3, act) => a(ActionGroup, { class: "of-row", label: change2.name, children: a("button", { type: "button", class: "small", onClick: act, children: label3 }) });
-  if (vm) return undo ? button3(t79.changeBack, () => changeVm(vm, undo)) : null;
-  return last ? button3(t79.createAgain, () => createAgain(last)) : null;
+  if (vm) return undo ? button3(t81.changeBack, () => changeVm(vm, undo)) : null;
+  return last ? button3(t81.createAgain, () => createAgain(last)) : null;
 }
 var PAGES = {
   vm: ({ project: project2, name: name2, object }) => urlPath`/vms/${project2}/${vms2.get(object)?.name ?? name2}`,
@@ -9327,33 +9660,33 @@ function ObjectLink({ change: change2 }) {
 }
 
 // src/pages/events/page.tsx
-var t80 = text2.history;
+var t82 = text2.history;
 var KINDS2 = ["vm", "vm group", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "network", "firewall", "address", "provider", "territory", "location"];
 var HIDDEN = ["session", "alert"];
 var GRANTED = ["vm", "alert", "backup"];
 var LIMIT2 = 300;
 function EventsPage() {
   const [kind, name2, by, requested, untilRevision] = [useQuery("kind"), useQuery("name"), useQuery("by"), useQuery("period"), useQuery("until")];
-  const period = t80.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
+  const period = t82.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
   const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
-  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT2), before: "true", kinds: kind, name: name2, by, since, untilRevision }).filter(([, value2]) => value2));
-  const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "vm group", "operation", "host", "network", "firewall", "address", "address pool"] });
+  const query2 = new URLSearchParams(Object.entries({ limit: String(LIMIT2), before: "true", kinds: kind, name: name2, by, since, untilRevision }).filter(([, value2]) => value2));
+  const { value } = useFetch(`/v1/events?${query2}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "vm group", "operation", "host", "network", "firewall", "address", "address pool"] });
   const events = value?.events ?? [];
   const rows = A(() => entries2(events).filter(({ change: change2 }) => kind || !HIDDEN.includes(change2.kind)), [value]);
   const oldest2 = events.length === LIMIT2 && events[0]?.revision;
   const set3 = (values) => setQuery({ ...values, until: "" });
   const field = (id2, label3, value2) => a("input", { type: "search", "aria-label": label3, placeholder: label3, value: value2, onChange: (event) => set3({ [id2]: event.currentTarget.value.trim() }) });
   return a($, { children: [
-    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t80.keptSince(exactTime(value.keptSince)) }),
+    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t82.keptSince(exactTime(value.keptSince)) }),
     a("div", { class: "toolbar", children: [
-      field("name", t80.name, name2),
-      field("by", t80.by, by),
-      a(Choices, { name: text2.charts.period, current: period, choices: t80.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
-      a(Choices, { name: t80.kind, current: kind, choices: (hasGrant() ? GRANTED : KINDS2).map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
+      field("name", t82.name, name2),
+      field("by", t82.by, by),
+      a(Choices, { name: text2.charts.period, current: period, choices: t82.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
+      a(Choices, { name: t82.kind, current: kind, choices: (hasGrant() ? GRANTED : KINDS2).map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
       kind && !untilRevision && a(Command, { line: novacron("event list", [], { selector: name2 && `${kind}=${name2}`, kind: name2 ? "" : kind, by, since: period, limit: LIMIT2 }) })
     ] }),
     value && a(HistoryList, { entries: rows }),
-    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name: name2, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t80.older }) })
+    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name: name2, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t82.older }) })
   ] });
 }
 
@@ -9416,31 +9749,31 @@ function useParts(list2) {
 }
 
 // src/pages/hosts/rented.tsx
-var t81 = text2.rentedHosts;
+var t83 = text2.rentedHosts;
 function giveBack({ id: id2, name: name2 }) {
   const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:return`);
   openDialog(
-    a(ActionDialog, { title: t81.returnTitle(name2), verb: t81.giveBack, command: () => novacron("host return", [name2]), run, children: a("p", { children: t81.returnEffect }) })
+    a(ActionDialog, { title: t83.returnTitle(name2), verb: t83.giveBack, command: () => novacron("host return", [name2]), run, children: a("p", { children: t83.returnEffect }) })
   );
 }
 function keep({ id: id2, name: name2 }) {
   const run = async () => void await change("POST", `${urlPath`/v1/rented-hosts/${id2}`}:keep`, { until: "" });
   openDialog(
-    a(ActionDialog, { title: t81.keepTitle(name2), verb: t81.keep, command: () => novacron("host keep", [name2], { until: "none" }), run, children: a("p", { children: t81.keepEffect }) })
+    a(ActionDialog, { title: t83.keepTitle(name2), verb: t83.keep, command: () => novacron("host keep", [name2], { until: "none" }), run, children: a("p", { children: t83.keepEffect }) })
   );
 }
 var endOf = ({ endedAt, until: until2, idleUntil }) => endedAt || [until2, idleUntil].filter(Boolean).sort()[0];
 function action(row) {
-  if (row.status === "returning") return a(AdminButton, { label: t81.keep, act: () => keep(row) });
-  return (row.status === "installing" || row.status === "ready") && a(AdminButton, { label: t81.giveBack, act: () => giveBack(row) });
+  if (row.status === "returning") return a(AdminButton, { label: t83.keep, act: () => keep(row) });
+  return (row.status === "installing" || row.status === "ready") && a(AdminButton, { label: t83.giveBack, act: () => giveBack(row) });
 }
 var COLUMNS15 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "machine", name: t81.machine, share: 1.4, wide: true, cell: ({ machine, zone }) => machine && t81.machineIn(machine, zone ?? "") },
-  { id: "cost", name: t81.cost, number: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour && perHour(priceMicrosPerHour) },
-  { id: "end", name: t81.end, cell: (row) => a(Time, { at: endOf(row) }) },
-  { id: "message", name: t81.message, share: 3, wide: true, cell: ({ message }) => a("span", { title: message, children: formatMessage(message) }) },
+  { id: "machine", name: t83.machine, share: 1.4, wide: true, cell: ({ machine, zone }) => machine && t83.machineIn(machine, zone ?? "") },
+  { id: "cost", name: t83.cost, number: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour && perHour(priceMicrosPerHour) },
+  { id: "end", name: t83.end, cell: (row) => a(Time, { at: endOf(row) }) },
+  { id: "message", name: t83.message, share: 3, wide: true, cell: ({ message }) => a("span", { title: message, children: formatMessage(message) }) },
   { id: "actions", name: text2.operations.actions, cell: action }
 ];
 function RentedHosts() {
@@ -9448,14 +9781,14 @@ function RentedHosts() {
   const rows = value?.rentedHosts ?? [];
   if (!rows.length) return null;
   return a("section", { children: [
-    a("h2", { children: t81.title }),
-    a(Table, { secondary: true, name: t81.title, columns: COLUMNS15, rows, id: ({ id: id2 }) => id2, order: "name" }),
+    a("h2", { children: t83.title }),
+    a(Table, { secondary: true, name: t83.title, columns: COLUMNS15, rows, id: ({ id: id2 }) => id2, order: "name" }),
     a(Command, { line: novacron("host rentals", []) })
   ] });
 }
 
 // src/pages/hosts/page.tsx
-var t82 = text2.hosts;
+var t84 = text2.hosts;
 var c4 = text2.columns;
 var share2 = (used2 = "0", all = "0") => Number(all) ? Number(used2) / Number(all) : 0;
 var AllocationBar = ({ host, share: share3, of: of2 }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of2, children: [
@@ -9468,19 +9801,19 @@ var disk = (host) => share2(host.usedDiskMib, host.diskMib);
 var HOST_COLUMNS = [
   { id: "name", name: c4.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => a(HostName, { name: name2 }) },
   { id: "state", name: c4.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: t82.allocatedOf.cpu, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t82.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
-  { id: "memory", name: t82.allocatedOf.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
-  { id: "disk", name: t82.allocatedOf.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
+  { id: "cpu", name: t84.allocatedOf.cpu, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t84.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "memory", name: t84.allocatedOf.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
+  { id: "disk", name: t84.allocatedOf.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name: name2 }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name2}`)}`, children: vms3 }) },
-  { id: "node", name: t82.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t82.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => far ? t82.far : t82.fencings[fencing ?? ""] ?? fencing },
+  { id: "node", name: t84.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t84.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing, far }) => far ? t84.far : t84.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels }) => a(Labels, { labels }) }
 ];
 var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
 var STATES2 = (state3) => ["lost", "unattended", "asleep"].includes(state3) ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
 var NAMES4 = { state: STATES2, node: "node", driver: "driver" };
 var hostSearchData = (host) => ({
-  words: [host.name, hostState(host), host.node, host.driver, host.description, t82.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+  words: [host.name, hostState(host), host.node, host.driver, host.description, t84.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
   labels: host.labels,
   fields: { state: hostState(host), node: host.node, driver: host.driver }
 });
@@ -9493,10 +9826,10 @@ function Hosts() {
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
-    a(Heading, { title: text2.pages.hosts ?? "", actions: hasRole("admin", "cluster") && a(Actions4, {}), children: hosts.complete && t82.count(rows.length, all.length) }),
+    a(Heading, { title: text2.pages.hosts ?? "", actions: hasRole("admin", "cluster") && a(Actions4, {}), children: hosts.complete && t84.count(rows.length, all.length) }),
     a(MaintenanceNote, {}),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t82.filter }),
+      a(Filter, { label: t84.filter }),
       picked.length > 0 && a(Selected2, { hosts: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       selected !== void 0 && a(Command, { line: novacron("host list", [], { selector: selected }) })
     ] }),
@@ -9510,19 +9843,19 @@ function Hosts() {
         order: "name",
         selection: hasRole("admin", "cluster") ? { chosen, choose } : void 0,
         menu: hasHostMenu() ? openHostMenu : void 0,
-        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t82.none : text2.vms.loading })
+        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t84.none : text2.vms.loading })
       }
     ),
     a(RentedHosts, {}),
     zones.length > 0 && a("section", { children: [
-      a("h2", { children: t82.zones }),
-      a(Table, { name: t82.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
+      a("h2", { children: t84.zones }),
+      a(Table, { name: t84.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
     ] })
   ] });
 }
 var Actions4 = () => a($, { children: [
   a("button", { type: "button", onClick: () => maintain([]), children: text2.maintenance.all }),
-  a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createToken(t82.add), children: t82.add })
+  a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createToken(t84.add), children: t84.add })
 ] });
 function MaintenanceNote() {
   const open2 = useRows(operations).find(({ kind, status: status2 }) => kind === "maintain" && (status2 === "running" || status2 === "stuck"));
@@ -9552,7 +9885,7 @@ var VMS = {
   command: "vm list -A",
   search: searchData2,
   columns: [
-    ...firstColumns(({ project: project2, name: name2 }) => urlPath`/vms/${project2}/${name2}`, ({ phase }) => phase),
+    ...firstColumns(({ project: project2, name: name2 }) => urlPath`/vms/${project2}/${name2}`, vmState),
     plain("host", c5.host, ({ host }) => host, 1.4),
     plain("project", c5.project, ({ project: project2 }) => project2),
     { id: "cpus", name: c5.cpus, share: 0.6, wide: true, number: true, sortKey: ({ spec }) => spec.vcpus, cell: ({ spec }) => spec.vcpus },
@@ -9588,14 +9921,14 @@ var ALERTS2 = {
 };
 
 // src/pages/everywhere/page.tsx
-var t83 = text2.everywhere;
+var t85 = text2.everywhere;
 function Everywhere() {
   const { path: path15 } = useCell(route);
-  if (useCell(signedOut)) return a(Ended, { title: t83.signedOut });
+  if (useCell(signedOut)) return a(Ended, { title: t85.signedOut });
   return path15 === "/hosts" ? a(View, { list: HOSTS2 }, path15) : path15 === "/alerts" ? a(View, { list: ALERTS2 }, path15) : a(View, { list: VMS });
 }
 var Ended = ({ title: title3 }) => a("main", { children: [
-  a(Heading, { title: title3, children: t83.again }),
+  a(Heading, { title: title3, children: t85.again }),
   a(Command, { line: novacron("dashboard", [], { everywhere: true }) })
 ] });
 function View({ list: list2 }) {
@@ -9609,45 +9942,222 @@ function View({ list: list2 }) {
       return matchesFilter(terms2, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
     });
   }, [all, filter]);
-  if (disconnected) return a(Ended, { title: t83.disconnected });
+  if (disconnected) return a(Ended, { title: t85.disconnected });
   const name2 = text2.pages[list2.id] ?? "";
   const waiting = parts.filter(({ state: state3 }) => state3 === "waiting").map(({ name: name3 }) => name3);
   const read3 = parts.filter(({ rows: rows2 }) => rows2).length;
   return a("div", { class: "frame", children: [
     a(Navigation, { parts, current: list2.id }),
     a("main", { children: [
-      a(Heading, { title: read3 ? t83.title(t83.counts[list2.id](all.length), read3, parts.length) : name2, children: waiting.length ? t83.waiting(waiting) : t83.about }),
+      a(Heading, { title: read3 ? t85.title(t85.counts[list2.id](all.length), read3, parts.length) : name2, children: waiting.length ? t85.waiting(waiting) : t85.about }),
       a(Problems, { parts: parts.filter(({ state: state3, truncated }) => truncated || state3 !== "ready" && state3 !== "waiting") }),
       a("div", { class: "toolbar", children: [
-        a(Filter, { label: t83.filter }),
+        a(Filter, { label: t85.filter }),
         !filter && a(Command, { line: novacron(list2.command, [], { everywhere: true }) })
       ] }),
       a(Table, { name: name2, columns: list2.columns, rows, id: ({ cluster: cluster2, id: id2 }) => `${cluster2}/${id2}`, order: "name", empty: a("p", { children: all.length > 0 && text2.vms.none }) })
     ] })
   ] });
 }
-var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t83.incomplete, children: parts.map(({ name: name2, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
+var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t85.incomplete, children: parts.map(({ name: name2, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
   a(StateIcon, { state: rows ? "warning" : state3 }),
   a("div", { children: [
-    a("h2", { children: `${name2} ${t83.problems[state3]}` }),
-    state3 === "stale" && a("p", { children: t83.stale }),
-    truncated && a("p", { children: t83.truncated(rows?.length ?? 0) }),
-    !rows && a("p", { children: t83.missing(readAt ? clockTime(readAt) : "") }),
+    a("h2", { children: `${name2} ${t85.problems[state3]}` }),
+    state3 === "stale" && a("p", { children: t85.stale }),
+    truncated && a("p", { children: t85.truncated(rows?.length ?? 0) }),
+    !rows && a("p", { children: t85.missing(readAt ? clockTime(readAt) : "") }),
     message && a("p", { children: message })
   ] })
 ] }, name2)) }) : null;
 function Navigation({ parts, current }) {
   const [open2, setOpen] = s(false);
   return a("nav", { class: open2 ? "open" : "", "aria-label": text2.nav.label, children: [
-    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t83.name }) }),
+    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t85.name }) }),
     a("div", { class: "spots", children: [
       a("ul", { children: [VMS, HOSTS2, ALERTS2].map(({ id: id2 }) => a("li", { children: a("a", { href: `/${id2}`, "aria-current": id2 === current ? "page" : void 0, children: text2.pages[id2] }) }, id2)) }),
-      a("ul", { "aria-label": t83.clusters, children: parts.map(({ name: name2, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name2, children: [
+      a("ul", { "aria-label": t85.clusters, children: parts.map(({ name: name2, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name2, children: [
         a(State, { state: state3, word: name2 }),
         " ",
         a("small", { children: rows ? count(rows.length) : text2.states[state3] ?? state3 })
       ] }) }, name2)) }),
       a("div", { class: "who", children: a("button", { type: "button", class: "quiet small", onClick: signOut, children: text2.nav.signOut }) })
+    ] })
+  ] });
+}
+
+// src/pages/files/download.tsx
+var t86 = text2.files;
+var BYTES_MAX = 256 * 1024 * 1024;
+var isTooLarge = ({ kind, sizeBytes = "0" }) => kind === "file" && Number(sizeBytes) > BYTES_MAX;
+var fileName = (place3, { kind }) => printable(partsOf(place3).at(-1) ?? place3.backup.vm) + (kind === "directory" ? ".tar" : "");
+function decode(base642) {
+  const binary = atob(base642);
+  const decoded = new Uint8Array(binary.length);
+  for (let index = 0; index < binary.length; index++) decoded[index] = binary.charCodeAt(index);
+  return decoded;
+}
+function showCommand(place3, file2, isLarge = true) {
+  const name2 = fileName(place3, file2);
+  openDialog(
+    a(ActionDialog, { title: isLarge ? t86.tooLargeTitle(name2) : t86.downloading(name2), verb: t86.download, command: () => commandFor("cp", place3, `./${name2}`), children: a("p", { children: isLarge ? t86.tooLargeHint(bytes(BYTES_MAX)) : t86.brokenHint }) })
+  );
+}
+async function receive(place3, file2) {
+  const task = new Task(t86.downloading(fileName(place3, file2)));
+  const end = new AbortController();
+  const buttons = [[text2.form.cancel, () => end.abort()]];
+  const parts = [];
+  let size4 = 0;
+  task.progress("", { buttons });
+  try {
+    for await (const { found, data = "", complete } of streamed(requestFor("readFile", place3), end.signal)) {
+      file2 = found ?? file2;
+      const part = decode(data);
+      size4 += part.length;
+      if (size4 > BYTES_MAX || isTooLarge(file2)) return task.fail(t86.tooLarge, { buttons: [[t86.showCommand, () => showCommand(place3, file2)]] });
+      parts.push(part);
+      if (complete) {
+        saveFile(fileName(place3, file2), new Blob(parts, { type: "application/octet-stream" }));
+        return task.succeed(bytes(size4));
+      }
+      if (size4) task.progress(file2.kind === "file" ? text2.overview.of(bytes(size4), bytes(file2.sizeBytes)) : bytes(size4), { buttons });
+    }
+    throw new Error(t86.broken);
+  } catch (error) {
+    if (end.signal.aborted) task.succeed(text2.results.cancelled);
+    else task.fail(errorMessage(error), { buttons: [[t86.showCommand, () => showCommand(place3, file2, false)]] });
+  }
+}
+var download = (place3, file2) => isTooLarge(file2) ? showCommand(place3, file2) : void keepTabOpen(() => receive(place3, file2));
+
+// src/pages/files/listing.ts
+var EMPTY = { files: [] };
+function useListing(place3) {
+  const request2 = requestFor("browse", place3);
+  const [attempt, setAttempt] = s(0);
+  const key = `${attempt} ${request2.path}`;
+  const [state3, setState] = s({ key, listing: EMPTY });
+  const [filesystems, setFilesystems] = s();
+  y(() => {
+    const end = new AbortController();
+    let listing = EMPTY;
+    const update4 = (changes2) => end.signal.aborted || setState({ key, listing: listing = { ...listing, ...changes2 } });
+    const read3 = async () => {
+      for await (const { found, filesystems: filesystems2, files: files2, complete, moreFiles = "0" } of streamed(request2, end.signal)) {
+        if (found) update4({ found });
+        if (filesystems2) setFilesystems(filesystems2);
+        if (files2) update4({ files: [...listing.files, ...files2] });
+        if (complete) return update4({ isComplete: true, moreFiles: Number(moreFiles) });
+      }
+      throw new Error(text2.files.incomplete);
+    };
+    update4({});
+    read3().catch((error) => update4({ error }));
+    return () => end.abort();
+  }, [key]);
+  return { listing: state3.key === key ? state3.listing : EMPTY, filesystems, retry: () => setAttempt(attempt + 1) };
+}
+
+// src/pages/files/page.tsx
+var t87 = text2.files;
+var isUnnamed = ({ name: name2 = "" }) => name2.includes("�");
+function Name({ row }) {
+  const name2 = printable(row.name) + (row.kind === "directory" ? "/" : "");
+  const opens = (row.kind === "directory" || row.kind === "link") && !isUnnamed(row);
+  return a("span", { title: isUnnamed(row) ? t87.unreadableName : name2, children: [
+    a("bdi", { children: opens ? a("a", { href: pageOf(row.place), children: name2 }) : name2 }),
+    row.target && a("small", { children: [
+      " → ",
+      printable(row.target)
+    ] })
+  ] });
+}
+var COLUMNS16 = [
+  { id: "name", name: text2.columns.name, share: 2.4, sortKey: ({ kind, name: name2 }) => `${kind === "directory" ? 0 : 1} ${name2}`, cell: (row) => a(Name, { row }) },
+  { id: "size", name: t87.size, number: true, descending: true, sortKey: ({ kind, sizeBytes = "0" }) => kind === "file" ? Number(sizeBytes) : -1, cell: ({ kind, sizeBytes }) => kind === "file" && bytes(sizeBytes) },
+  { id: "modified", name: t87.modified, wide: true, descending: true, sortKey: ({ modifiedAt = "" }) => modifiedAt, cell: ({ modifiedAt }) => a(Time, { at: modifiedAt }) },
+  { id: "mode", name: t87.mode, wide: true, share: 0.6, cell: ({ mode = 0 }) => mode.toString(8).padStart(4, "0") },
+  { id: "owner", name: t87.owner, wide: true, share: 0.8, cell: ({ uid = 0, gid = 0 }) => `${uid}:${gid}` },
+  {
+    id: "actions",
+    name: text2.operations.actions,
+    share: 1.3,
+    cell: (row) => row.kind !== "other" && !isUnnamed(row) && a("button", { type: "button", class: "small", onClick: () => download(row.place, row), children: t87.download })
+  }
+];
+function BackupFiles({ names: [project2 = "", id2 = ""] }) {
+  const { value: backup, error } = useFetch(urlPath`/v1/projects/${project2}/backups/${id2}`, { showsError: true });
+  const [path15, filesystem] = [useQuery("path") || "/", useQuery("filesystem")];
+  const all = [text2.pages.backups ?? "", "/backups"];
+  if (!backup) return a(Heading, { title: t87.list, within: all, children: placeholderText(error, t87.missing) });
+  const { vm = "", vmExists, takenAt } = backup;
+  return a($, { children: [
+    a(Heading, { title: t87.title(vm), within: vmExists ? [all[0], urlPath`/vms/${project2}/${vm}/backups`] : all, children: takenAt && t87.backupOf(exactTime(takenAt)) }),
+    a(Directory, { place: { backup, path: path15, filesystem } })
+  ] });
+}
+function Directory({ place: place3 }) {
+  const { listing, filesystems, retry: retry2 } = useListing(place3);
+  const { found, files: files2, moreFiles = 0, isComplete, error } = listing;
+  const problem = filesystems?.find(({ device }) => device === place3.filesystem)?.problem;
+  const rows = A(() => {
+    if (found && found.kind !== "directory") return [{ ...found, name: partsOf(place3).at(-1), id: "", place: place3 }];
+    return files2.map((file2, index) => ({ ...file2, id: String(index), place: withParts(place3, [...partsOf(place3), file2.name ?? ""]) }));
+  }, [found, files2]);
+  return a("div", { class: "files", children: [
+    a("section", { children: [
+      a("div", { class: "toolbar", children: [
+        a(Path, { place: place3 }),
+        found?.kind === "directory" && a("button", { type: "button", onClick: () => download(place3, found), children: t87.downloadDirectory })
+      ] }),
+      error !== void 0 && a("p", { class: "message", role: "alert", children: [
+        problem ? formatMessage(problem) : errorMessage(error),
+        " ",
+        a("button", { type: "button", class: "small", onClick: retry2, children: text2.results.again })
+      ] }),
+      moreFiles > 0 && a("p", { class: "message", children: t87.more(moreFiles) }),
+      (isComplete || rows.length > 0) && a(Table, { secondary: true, name: t87.list, columns: COLUMNS16, rows, id: ({ id: id2 }) => id2, order: "name", rowLabel: ({ name: name2 }) => printable(name2), empty: a("p", { children: t87.empty }) }, pageOf(place3)),
+      !isComplete && error === void 0 && a("p", { role: "status", children: [
+        a(State, { state: "underway", word: filesystems ? t87.reading : t87.opening }),
+        " ",
+        !filesystems && a("span", { class: "hint", children: t87.openingHint })
+      ] }),
+      a(Command, { line: commandFor("ls", place3) })
+    ] }),
+    filesystems && a(Filesystems, { all: filesystems, place: place3 }),
+    !filesystems && error !== void 0 && a(DeviceForm, { place: place3 })
+  ] });
+}
+function Path({ place: place3 }) {
+  const parts = partsOf(place3);
+  return a("nav", { class: "path", "aria-label": t87.path, children: [place3.filesystem || t87.root, ...parts].map((part, depth) => a("span", { children: [
+    depth > 0 && " / ",
+    a("bdi", { children: depth < parts.length ? a("a", { href: pageOf(withParts(place3, parts.slice(0, depth))), children: printable(part) }) : a("b", { children: printable(part) }) })
+  ] }, depth)) });
+}
+function DeviceForm({ place: place3 }) {
+  const [device, setDevice] = s(place3.filesystem);
+  const submit = (event) => {
+    event.preventDefault();
+    navigate(pageOf(rootOf(place3.backup, device.trim())));
+  };
+  return a("form", { class: "filesystems", onSubmit: submit, children: [
+    a(Field, { name: "filesystem", label: t87.filesystem, hint: t87.filesystemHint, placeholder: "/dev/sda1", current: device, onChange: setDevice }),
+    a("button", { children: t87.open })
+  ] });
+}
+function Filesystems({ all, place: place3 }) {
+  const choice = (device, label3) => a("a", { href: pageOf(rootOf(place3.backup, device)), "aria-current": device === place3.filesystem || void 0, children: label3 });
+  const where = (mountPoint) => !place3.filesystem && (mountPoint ? t87.mountedAt(printable(mountPoint)) : t87.notMounted);
+  return a("section", { class: "filesystems", children: [
+    a("h2", { children: t87.filesystems }),
+    a("ul", { children: [
+      a("li", { children: choice("", t87.guestTree) }),
+      all.map(({ device = "", type, mountPoint, problem }) => a("li", { children: [
+        choice(device, printable(device)),
+        a("small", { children: [printable(type), where(mountPoint)].filter(Boolean).join(", ") }),
+        problem && a("p", { class: "doubtful", children: formatMessage(problem) })
+      ] }, device))
     ] })
   ] });
 }
@@ -9670,29 +10180,29 @@ var GROUP = {
 var CreateGroup = () => a(CreateForm, { of: GROUP, children: a("p", { class: "hint older", children: text2.groupActions.planHint }) });
 
 // src/act/group.tsx
-var t84 = text2.groupActions;
+var t88 = text2.groupActions;
 var { title: title2, verbs } = text2.vmActions;
-var changeGroup = (group) => edit({ ...rulesForm(group), title: t84.change(group.name) });
+var changeGroup = (group) => edit({ ...rulesForm(group), title: t88.change(group.name) });
 var templateFields = (template2) => fieldsOf(formOf(templateForm({ spec: { template: template2 } })));
 function Differences({ template: template2, values }) {
   const differing2 = templateFields(template2).filter(({ name: name2, value = "" }) => value !== values[name2]);
-  return a("ul", { class: "differences", "aria-label": t84.changes, children: differing2.map((field) => a("li", { children: field.kind === "file" || field.kind === "secret" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
+  return a("ul", { class: "differences", "aria-label": t88.changes, children: differing2.map((field) => a("li", { children: field.kind === "file" || field.kind === "secret" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
 }
 function needsEdit(_2, edits) {
-  if (!edits.length) throw new Error(t84.unchanged);
+  if (!edits.length) throw new Error(t88.unchanged);
 }
 var NewTemplate = ({ group }) => a(
   EditDialog,
   {
     ...templateForm(group, useFormOptions(group.project)),
-    title: t84.templateTitle(group.name),
-    verb: t84.replace,
+    title: t88.templateTitle(group.name),
+    verb: t88.replace,
     preview: (values) => a(Differences, { template: group.spec.template, values }),
     check: needsEdit,
     children: a("p", { children: [
-      t84.rollout,
+      t88.rollout,
       " ",
-      t84.inPlace
+      t88.inPlace
     ] })
   }
 );
@@ -9704,8 +10214,8 @@ function retryTemplate(group, shown2) {
     await change("PATCH", groupPath(group), { spec, updateMask: "spec.template,spec.healthCheck", etag: group.etag });
   };
   openDialog(
-    a(ActionDialog, { title: t84.retryTitle(group.name), verb: t84.replace, command: () => groupCommand("retry", group), run, children: [
-      a("p", { children: t84.rollout }),
+    a(ActionDialog, { title: t88.retryTitle(group.name), verb: t88.replace, command: () => groupCommand("retry", group), run, children: [
+      a("p", { children: t88.rollout }),
       a(Differences, { template: group.spec.template, values: filled(templateFields(shown2.template), {}) })
     ] })
   );
@@ -9713,7 +10223,7 @@ function retryTemplate(group, shown2) {
 function dismissRollback(group) {
   const run = () => change("PATCH", groupPath(group), { dismissRollback: true, updateMask: "dismissRollback", etag: group.etag });
   openDialog(
-    a(ActionDialog, { title: t84.dismissTitle(group.name), verb: t84.dismiss, command: () => groupCommand("dismiss", group), run, children: a("p", { children: t84.dismissEffect(group.rollback?.keptVm) }) })
+    a(ActionDialog, { title: t88.dismissTitle(group.name), verb: t88.dismiss, command: () => groupCommand("dismiss", group), run, children: a("p", { children: t88.dismissEffect(group.rollback?.keptVm) }) })
   );
 }
 function setCount(group) {
@@ -9723,11 +10233,11 @@ function setCount(group) {
     a(
       ActionDialog,
       {
-        title: t84.scaleTitle(name2),
-        verb: t84.scale,
+        title: t88.scaleTitle(name2),
+        verb: t88.scale,
         fields: [
-          { name: "count", label: t84.count, format: COUNT2.format, hint: t84.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
-          { name: "until", label: t84.duration, ...DURATION, required: true, value: "1h" }
+          { name: "count", label: t88.count, format: COUNT2.format, hint: t88.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
+          { name: "until", label: t88.duration, ...DURATION, required: true, value: "1h" }
         ],
         command: ({ count: count2, until: until2 }) => novacron("vm-group scale", [name2, count2 || "auto"], { project: inProject(project2), until: count2 && until2 }),
         run: (values) => change("POST", `${groupPath(group)}:scale`, request2(values))
@@ -9738,13 +10248,13 @@ function setCount(group) {
 function togglePause(group) {
   const verb2 = group.paused ? "resume" : "pause";
   openDialog(
-    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t84.resumeEffect : t84.pauseEffect(group.counts.vms ?? 0) }) })
+    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t88.resumeEffect : t88.pauseEffect(group.counts.vms ?? 0) }) })
   );
 }
 function toggleProtection2(vm) {
   const verb2 = vm.membership?.protected ? "unprotect" : "protect";
   openDialog(
-    a(ActionDialog, { title: title2(t84[verb2], vm.name), verb: t84[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t84[`${verb2}Effect`] }) })
+    a(ActionDialog, { title: title2(t88[verb2], vm.name), verb: t88[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t88[`${verb2}Effect`] }) })
   );
 }
 function deleteGroup(group) {
@@ -9756,24 +10266,24 @@ function deleteGroup(group) {
         verb: verbs.delete,
         danger: true,
         confirm: group.name,
-        fields: [{ name: "keepVms", label: t84.keepVms, kind: "check" }],
+        fields: [{ name: "keepVms", label: t88.keepVms, kind: "check" }],
         command: ({ keepVms }) => groupCommand("delete", group, { "keep-vms": keepVms === "true" }),
         run: async ({ keepVms }) => {
           await change("DELETE", `${groupPath(group)}?etag=${group.etag}&keepVms=${keepVms === "true"}`);
           navigate("/groups");
         },
-        children: a("p", { children: t84.deleteEffect })
+        children: a("p", { children: t88.deleteEffect })
       }
     )
   );
 }
 
 // src/pages/groups/members.tsx
-var t85 = text2.groups;
+var t89 = text2.groups;
 var VM_COLUMNS = ["state", "host", "use", "address"];
 var ICONS4 = { starting: "starting", healthy: "done", unhealthy: "failed", blocked: "warning", draining: "draining", kept: "rolled_back" };
 var versionOf = ({ membership }) => membership?.templateVersion ?? 0;
-var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t85.protected}` : of2.state }) : null;
+var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t89.protected}` : of2.state }) : null;
 var PROTECT = {
   id: "actions",
   name: text2.operations.actions,
@@ -9784,42 +10294,42 @@ function Members({ group: { project: project2, name: name2, templateVersion = 0 
   const rows = useList(listPath(project2, "vms", `group=${name2}`), "vms", LIVE.kinds);
   const columns7 = [
     ...columnsOf(VM_COLUMNS, useExtras([], VM_COLUMNS)).map((column) => ({ ...column, wide: column.id !== "name" })),
-    { id: "health", name: t85.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
-    { id: "template", name: t85.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t85.version(versionOf(vm), versionOf(vm) !== templateVersion) },
+    { id: "health", name: t89.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
+    { id: "template", name: t89.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t89.version(versionOf(vm), versionOf(vm) !== templateVersion) },
     ...hasRole("operator") ? [PROTECT] : []
   ];
   return a($, { children: [
-    a(Table, { name: t85.parts.vms, columns: columns7, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t85.noVms : text2.vms.loading }) }),
+    a(Table, { name: t89.parts.vms, columns: columns7, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t89.noVms : text2.vms.loading }) }),
     a(Command, { line: novacron("vm list", [], { project: inProject(project2), group: name2 }) })
   ] });
 }
 
 // src/pages/groups/problems.tsx
-var t86 = text2.groups;
+var t90 = text2.groups;
 function problemsOf(group) {
   const { project: project2, name: name2, rollback, message } = group;
   const all = [];
-  if (message) all.push({ title: t86.short(name2), level: "warning", effect: reason(message), actions: link(t86.showVms, `${groupPage(project2, name2)}/vms`) });
+  if (message) all.push({ title: t90.short(name2), level: "warning", effect: reason(message), actions: link(t90.showVms, `${groupPage(project2, name2)}/vms`) });
   if (rollback) {
-    const kept = rollback.keptVm && link(t86.showKept, urlPath`/vms/${project2}/${rollback.keptVm}`);
-    const buttons = hasRole("operator") && [button2(t86.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
-    all.push({ title: t86.rolledBack(name2), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
+    const kept = rollback.keptVm && link(t90.showKept, urlPath`/vms/${project2}/${rollback.keptVm}`);
+    const buttons = hasRole("operator") && [button2(t90.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
+    all.push({ title: t90.rolledBack(name2), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
   }
   return all;
 }
 var Problems2 = ({ groups: groups2 }) => a(Tasks, { tasks: groups2.filter(({ message, rollback }) => message || rollback).slice(0, SHOWN).flatMap(problemsOf).slice(0, SHOWN) });
 
 // src/pages/groups/summary.tsx
-var t87 = text2.groups;
+var t91 = text2.groups;
 var [HOUR, DAY3] = ["3600", "86400"];
-var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY3, label: text2.charts.day }, { value: "604800", label: t87.week }, { value: "2592000", label: text2.charts.month }];
+var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY3, label: text2.charts.day }, { value: "604800", label: t91.week }, { value: "2592000", label: text2.charts.month }];
 var RECENT_MAX2 = 6;
 var Summary2 = ({ group }) => a($, { children: [
   a(Counts, { group }),
   a("div", { class: "two", children: [
     a(Why, { group }),
     a("section", { children: [
-      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t87.recent }) }),
+      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t91.recent }) }),
       a(Activities, { group, most: RECENT_MAX2 })
     ] })
   ] }),
@@ -9832,7 +10342,7 @@ function Counts({ group }) {
   const history2 = useFetch(`${groupPath(group)}/history?sinceSeconds=${period}`, { pollMs: 6e4 }).value;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t87.parts.vms }),
+      a("h2", { children: t91.parts.vms }),
       a(Choices, { name: text2.charts.period, current: period, choices: PERIODS2, choose: (period2) => setQuery({ period: period2 }) })
     ] }),
     history2?.samples ? a(CountChart, { group, history: history2, seconds: Number(period) }) : a("p", { class: "hint", children: history2 ? text2.charts.nothing : text2.footer.connecting })
@@ -9843,74 +10353,74 @@ function CountChart({ group: { spec }, history: history2, seconds: seconds4 }) {
   const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds4 / 2);
   const peak = [...ahead].sort((a6, b) => (b.vms ?? 0) - (a6.vms ?? 0))[0];
   const counts = (all) => all.map(({ at, vms: vms3 }) => ({ at, value: vms3 }));
-  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t87.atLeast(min) }] : [];
+  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t91.atLeast(min) }] : [];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t87.chart,
+        label: t91.chart,
         times: [now3 - seconds4, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
         curves: [
-          { name: t87.healthy, style: "measured", points: counts(samples), step, stairs: true },
-          { name: t87.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
-          { name: t87.expected, style: "ahead", points: counts(ahead), stairs: true }
+          { name: t91.healthy, style: "measured", points: counts(samples), step, stairs: true },
+          { name: t91.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
+          { name: t91.expected, style: "ahead", points: counts(ahead), stairs: true }
         ],
-        levels: [{ value: max, label: t87.atMost(max) }, ...lower],
+        levels: [{ value: max, label: t91.atMost(max) }, ...lower],
         format: decimal
       }
     ),
-    peak && a("p", { children: t87.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
+    peak && a("p", { children: t91.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
   ] });
 }
 function Why({ group }) {
   const why3 = useFetch(`${groupPath(group)}:explain`, { kinds: ["vm group"], pollMs: LIVE.pollMs }).value;
-  const title3 = t87.why((why3 ?? group).desired ?? 0);
+  const title3 = t91.why((why3 ?? group).desired ?? 0);
   return a("section", { children: [
     a("h2", { children: title3 }),
     a("table", { class: "plain reasons", "aria-label": title3, children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { class: "number", children: t87.parts.vms }),
-        a("th", { children: t87.source }),
-        a("th", { children: t87.because })
+        a("th", { class: "number", children: t91.parts.vms }),
+        a("th", { children: t91.source }),
+        a("th", { children: t91.because })
       ] }) }),
       a("tbody", { children: why3?.reasons?.map(({ source, count: vms3, message, decisive }) => a("tr", { class: decisive ? "chosen" : "", children: [
         a("td", { class: "number", children: vms3 === void 0 ? "–" : count(vms3) }),
-        a("td", { children: decisive ? a("b", { children: `${t87.sources[source]} ${t87.decides}` }) : t87.sources[source] }),
+        a("td", { children: decisive ? a("b", { children: `${t91.sources[source]} ${t91.decides}` }) : t91.sources[source] }),
         a("td", { children: message })
       ] }, source)) })
     ] }),
     why3?.notes?.map((note) => a("p", { class: "older", children: `${formatMessage(note)}.` }, note)),
-    a("p", { class: "hint older", children: t87.whyHint })
+    a("p", { class: "hint older", children: t91.whyHint })
   ] });
 }
 function Activities({ group: { activities }, most }) {
-  if (!activities) return a("p", { class: "hint", children: t87.noChanges });
+  if (!activities) return a("p", { class: "hint", children: t91.noChanges });
   return a("ol", { class: "events", children: activities.slice(0, most).map(({ at, message, failure }, index) => a("li", { children: [
     a(Time, { at }),
     a("div", { children: [
       message,
       " ",
-      failure && a(State, { state: "rolled_back", word: t87.failure })
+      failure && a(State, { state: "rolled_back", word: t91.failure })
     ] })
   ] }, index)) });
 }
 
 // src/pages/groups/detail.tsx
-var t88 = text2.groups;
+var t92 = text2.groups;
 var a4 = text2.groupActions;
 var TABS = { summary: Summary2, vms: Members, template: Template, history: Activities };
 var TAB_IDS = Object.keys(TABS);
 function GroupPage({ names: [project2 = "", name2 = "", part] }) {
   const { value: group, error } = useFetch(groupPath({ project: project2, name: name2 }), { ...LIVE, showsError: true });
   const within = [text2.pages.groups ?? "", "/groups"];
-  if (!group) return a(Heading, { title: name2, within, children: placeholderText(error, t88.missing(project2)) });
+  if (!group) return a(Heading, { title: name2, within, children: placeholderText(error, t92.missing(project2)) });
   const { state: state3, summary: summary3, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
   const current = TAB_IDS.find((id2) => id2 === part) ?? "summary";
   const View2 = TABS[current];
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("operator") && a(Actions5, { group }), children: [
-      a(State, { state: ICONS3[state3], word: t88.status(counts.vms ?? 0, summary3) }),
-      a("span", { children: manualCount === void 0 ? t88.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
+      a(State, { state: ICONS3[state3], word: t92.status(counts.vms ?? 0, summary3) }),
+      a("span", { children: manualCount === void 0 ? t92.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -9919,7 +10429,7 @@ function GroupPage({ names: [project2 = "", name2 = "", part] }) {
       costMicrosPerHour && a("span", { children: text2.overview.month(perMonth(costMicrosPerHour)) })
     ] }),
     a(Problems2, { groups: [group] }),
-    a(Tabs, { label: name2, base: groupPage(project2, name2), tabs: TAB_IDS.map((id2) => [id2, t88.parts[id2]]), current }),
+    a(Tabs, { label: name2, base: groupPage(project2, name2), tabs: TAB_IDS.map((id2) => [id2, t92.parts[id2]]), current }),
     a(View2, { group })
   ] });
 }
@@ -9940,27 +10450,27 @@ function factsOf(spec) {
 function Template({ group }) {
   return a("div", { class: "two", children: [
     a("section", { children: [
-      a("h2", { children: `${t88.parts.template}, ${t88.version(group.templateVersion ?? 0)}` }),
+      a("h2", { children: `${t92.parts.template}, ${t92.version(group.templateVersion ?? 0)}` }),
       a(Facts, { of: factsOf(templateForm(group)) }),
       a(Command, { line: groupCommand("get", group) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t88.rules }),
+      a("h2", { children: t92.rules }),
       a(Facts, { of: [...factsOf(rulesForm(group)), [text2.vm.dnsName, group.dnsName]] })
     ] })
   ] });
 }
 
 // src/pages/groups/page.tsx
-var t89 = text2.groups;
+var t93 = text2.groups;
 var c6 = text2.columns;
 var TITLE8 = text2.pages.groups ?? "";
 var NAMES5 = { project: "project", state: "state" };
-var VIEWS = [["", t89.views.all], ["state:growing,shrinking,replacing", t89.views.changing], ["state:short", t89.views.short]];
+var VIEWS = [["", t93.views.all], ["state:growing,shrinking,replacing", t93.views.changing], ["state:short", t93.views.short]];
 function follows({ spec: { target = "", schedule = [], min = 0 } }) {
   const [kind, value = ""] = target.split("=");
-  const load = kind && (kind === "cpu" ? t89.cpuAt(percent(Number(value), 100)) : t89.loadOf(value));
-  return [load, ...schedule].filter(Boolean).join(", ") || t89.always(min);
+  const load = kind && (kind === "cpu" ? t93.cpuAt(percent(Number(value), 100)) : t93.loadOf(value));
+  return [load, ...schedule].filter(Boolean).join(", ") || t93.always(min);
 }
 var template = ({ spec: { template: template2 } }) => [template2.image, text2.forecast.cpus(count(template2.vcpus)), mib(template2.memoryMib)].join(", ");
 var titled3 = (words2) => a("span", { title: words2, children: words2 });
@@ -9970,15 +10480,15 @@ var size3 = ({ counts: { healthy: vms3 = 0 }, desired = 0, spec: { min = 0, max 
     a(Bar, { neutral: true, share: vms3 / (max || 1) }),
     a("i", { style: { left: `${100 * min / (max || 1)}%` } })
   ] }),
-  a("small", { children: t89.bounds(min, max) + (desired === vms3 ? "" : t89.desired(desired)) })
+  a("small", { children: t93.bounds(min, max) + (desired === vms3 ? "" : t93.desired(desired)) })
 ] });
-var COLUMNS16 = [
+var COLUMNS17 = [
   { id: "name", name: c6.name, share: 1.1, sortKey: ({ name: name2 }) => name2, cell: ({ project: project2, name: name2 }) => a("a", { href: groupPage(project2, name2), children: name2 }) },
   { id: "project", name: c6.project, share: 0.8, wide: true, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "vms", name: t89.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
-  { id: "follows", name: t89.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
-  { id: "now", name: t89.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
-  { id: "template", name: t89.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
+  { id: "vms", name: t93.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
+  { id: "follows", name: t93.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
+  { id: "now", name: t93.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
+  { id: "template", name: t93.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
@@ -9991,26 +10501,26 @@ function VmGroups() {
   const [all, filter] = [fetched ?? [], useQuery("q")];
   const rows = matching3(all, filter);
   const selected = selector(parse(filter), NAMES5, all, rows);
-  const choices2 = VIEWS.map(([value, name2]) => ({ value, label: a($, { children: [
+  const choices3 = VIEWS.map(([value, name2]) => ({ value, label: a($, { children: [
     name2,
     " ",
     a("b", { children: count(matching3(all, value).length) })
   ] }) }));
   const create7 = hasRole("operator") && a("a", { class: "button main", "data-key": "c", href: "/groups/new", children: text2.groupActions.create });
   return a($, { children: [
-    a(Heading, { title: TITLE8, actions: create7, children: fetched && t89.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
+    a(Heading, { title: TITLE8, actions: create7, children: fetched && t93.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
     a(Problems2, { groups: all }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t89.filter }),
-      a(Choices, { name: c6.state, current: filter, choices: choices2, choose: (q) => setQuery({ q }) }),
+      a(Filter, { label: t93.filter }),
+      a(Choices, { name: c6.state, current: filter, choices: choices3, choose: (q) => setQuery({ q }) }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm-group list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE8, columns: COLUMNS16, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t89.none }) })
+    a(Table, { name: TITLE8, columns: COLUMNS17, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t93.none }) })
   ] });
 }
 
 // src/chart/charts.tsx
-var t90 = text2.charts;
+var t94 = text2.charts;
 var SPAN_MIN = 120;
 var DRAG_MIN_PX = 8;
 var TABLE_ROWS = 10;
@@ -10037,7 +10547,7 @@ function Charts({ charts, period, marks = [], zoom: zoom2 }) {
     point(Math.abs(nearest2 - at) <= Math.max(2 * period.step, (until2 - from) / 50) ? nearest2 : void 0);
     if (drag) setDrag({ ...drag, to: at });
   };
-  const begin2 = (event) => {
+  const begin3 = (event) => {
     if (event.button) return;
     own2.current?.setPointerCapture(event.pointerId);
     setDrag({ x: event.clientX, from: timeAt(event), to: timeAt(event) });
@@ -10063,13 +10573,13 @@ function Charts({ charts, period, marks = [], zoom: zoom2 }) {
         class: "charts",
         tabIndex: 0,
         role: "slider",
-        "aria-label": t90.cursor,
+        "aria-label": t94.cursor,
         "aria-valuemin": 0,
         "aria-valuemax": times.length - 1,
         "aria-valuenow": shown2,
         "aria-valuetext": [exact(times[shown2]), ...charts.map((chart) => `${chart.label} ${reading(chart, shown2)}`)].join(", "),
         onPointerMove: move,
-        onPointerDown: begin2,
+        onPointerDown: begin3,
         onPointerUp: end,
         onPointerCancel: () => setDrag(void 0),
         onPointerLeave: () => point(void 0),
@@ -10093,7 +10603,7 @@ var Axis = ({ period, pointed }) => a("div", { class: "time-axis", "aria-hidden"
 function Marks2({ period, marks }) {
   const shown2 = marks.filter(({ at }) => at >= period.from && at <= period.until);
   if (!shown2.length) return null;
-  return a("ul", { class: "time-marks", "aria-label": t90.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t90.mark(label3, clockTime(at * 1e3)), title: t90.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
+  return a("ul", { class: "time-marks", "aria-label": t94.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t94.mark(label3, clockTime(at * 1e3)), title: t94.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
 }
 function ValueTable({ charts, period: { times } }) {
   const [open2, setOpen] = s(false);
@@ -10102,10 +10612,10 @@ function ValueTable({ charts, period: { times } }) {
   const means = (values) => starts.map((start2, row) => values.slice(start2, starts[row + 1])).map((part) => part.reduce((a6, b) => a6 + b) / part.length);
   const columns7 = charts.map((chart) => ({ ...chart, lines: chart.lines.map((line) => ({ ...line, values: means(line.values) })) }));
   return a("details", { class: "values", onToggle: (event) => setOpen(event.currentTarget.open), children: [
-    a("summary", { children: t90.asTable }),
+    a("summary", { children: t94.asTable }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t90.meanFrom }),
+        a("th", { children: t94.meanFrom }),
         charts.map(({ label: label3 }) => a("th", { children: label3 }, label3))
       ] }) }),
       a("tbody", { children: starts.map((start2, row) => a("tr", { children: [
@@ -10117,23 +10627,23 @@ function ValueTable({ charts, period: { times } }) {
 }
 
 // src/chart/usage.tsx
-var t91 = text2.charts;
+var t95 = text2.charts;
 var HOUR2 = "3600";
 var FORECAST = { value: "forecast", label: text2.forecast.title };
 var PERIODS3 = [
-  [HOUR2, t91.hour, 1e4],
-  ["86400", t91.day, 6e4],
-  ["2592000", t91.month, 6e5]
+  [HOUR2, t95.hour, 1e4],
+  ["86400", t95.day, 6e4],
+  ["2592000", t95.month, 6e5]
 ];
 var SLOW_POLL_MS = 6e4;
 var PARTS_MAX = 5;
 var MARKS_MAX = 40;
 var rate = (value) => `${bytes(Math.round(value))}/s`;
 var RESOURCES2 = [
-  { label: t91.cpus, format: decimal, fields: [["cpus", ""]] },
-  { label: t91.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
-  { label: t91.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t91.read], ["diskWrittenBytesPerSecond", t91.written]] },
-  { label: t91.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t91.received], ["sentBytesPerSecond", t91.sent]] }
+  { label: t95.cpus, format: decimal, fields: [["cpus", ""]] },
+  { label: t95.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
+  { label: t95.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t95.read], ["diskWrittenBytesPerSecond", t95.written]] },
+  { label: t95.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t95.received], ["sentBytesPerSecond", t95.sent]] }
 ];
 function useSpan() {
   const [from, until2, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
@@ -10148,28 +10658,28 @@ function Periods({ current, more }) {
     setQuery({ period: period === HOUR2 ? "" : period, from: "", until: "", resource: "" });
     requestAnimationFrame(() => document.activeElement === document.body && document.querySelector(".use [aria-pressed=true]")?.focus());
   };
-  return a(Choices, { name: t91.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
+  return a(Choices, { name: t95.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
 }
 function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, marks, hasForecast }) {
   const until2 = Number(series?.until ?? 0);
   const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
   const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds4), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
-  const zoomed = fixed ? [{ value: "", label: t91.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
+  const zoomed = fixed ? [{ value: "", label: t95.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
   return a("section", { class: "use", children: [
     a("header", { children: [
-      a("h2", { children: t91.title }),
+      a("h2", { children: t95.title }),
       a(Periods, { current: fixed ? "" : String(seconds4), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
-      times.length > 0 && a("small", { class: "wide", children: t91.help })
+      times.length > 0 && a("small", { class: "wide", children: t95.help })
     ] }),
-    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t91.nothing : error ? errorMessage(error) : text2.footer.connecting }),
-    series?.silent?.length ? a("p", { class: "hint", children: t91.silent(series.silent) }) : null
+    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t95.nothing : error ? errorMessage(error) : text2.footer.connecting }),
+    series?.silent?.length ? a("p", { class: "hint", children: t95.silent(series.silent) }) : null
   ] });
 }
 function useMarks(object, span2) {
   const time = (seconds4) => new Date(1e3 * seconds4).toISOString();
-  const query = new URLSearchParams({ object, before: "true", limit: "500", ...span2.fixed && { until: time(Number(span2.fixed.until)) } });
-  const read3 = (_2, signal) => get(`/v1/events?${query}&since=${time(startOf(span2))}`, signal);
-  const events = useFetch(`/v1/events?${query}#${span2.seconds}`, { read: read3, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span2.fixed ? 0 : SLOW_POLL_MS }).value?.events;
+  const query2 = new URLSearchParams({ object, before: "true", limit: "500", ...span2.fixed && { until: time(Number(span2.fixed.until)) } });
+  const read3 = (_2, signal) => get(`/v1/events?${query2}&since=${time(startOf(span2))}`, signal);
+  const events = useFetch(`/v1/events?${query2}#${span2.seconds}`, { read: read3, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span2.fixed ? 0 : SLOW_POLL_MS }).value?.events;
   const marks = entries2(events).flatMap((entry) => {
     const { operation, alert, kind, project: project2, name: name2 } = entry.change;
     const mark = { at: Date.parse(entry.at) / 1e3, label: describe2(entry) };
@@ -10208,11 +10718,11 @@ function areas({ total: total2, partCount = 0 }, largest, valueOf) {
     return { name: name2, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
   });
   const rest = samples.map((sample, index) => Math.max(0, lines3.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
-  return partCount > lines3.length ? [...lines3, { name: t91.rest(partCount - lines3.length), style: "rest", values: rest }] : lines3;
+  return partCount > lines3.length ? [...lines3, { name: t95.rest(partCount - lines3.length), style: "rest", values: rest }] : lines3;
 }
-function SharedUsage({ query }) {
+function SharedUsage({ query: query2 }) {
   const span2 = useSpan();
-  const path15 = `/v1/usage?${new URLSearchParams({ ...query, until: span2.fixed?.until ?? "0" })}`;
+  const path15 = `/v1/usage?${new URLSearchParams({ ...query2, until: span2.fixed?.until ?? "0" })}`;
   const read3 = (_2, signal) => get(`${path15}&from=${startOf(span2)}`, signal);
   const { value = {}, error } = useFetch(`${path15}#${span2.seconds}`, { read: read3, pollMs: span2.pollMs && Math.max(span2.pollMs, SLOW_POLL_MS), showsError: true });
   const largest = largestParts(value);
@@ -10221,14 +10731,14 @@ function SharedUsage({ query }) {
 }
 
 // src/ui/notes.tsx
-var t92 = text2.notes;
+var t96 = text2.notes;
 var ADDRESS = /(\bhttps?:\/\/[^\s<>"]*[^\s<>".,;:!?)\]'])/i;
 function Notes({ notes, edit: edit2 }) {
   if (!notes && !edit2) return null;
   return a("section", { class: "notes", children: [
     a("header", { children: [
-      a("h2", { children: t92.title }),
-      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t92.edit : t92.add }) })
+      a("h2", { children: t96.title }),
+      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t96.edit : t96.add }) })
     ] }),
     notes && a("p", { children: notes.split(ADDRESS).map(
       (part, index) => index % 2 ? a("a", { href: part, target: "_blank", rel: "noopener noreferrer", children: part }, index) : part
@@ -10237,7 +10747,7 @@ function Notes({ notes, edit: edit2 }) {
 }
 
 // src/pages/hosts/devices.tsx
-var t93 = text2.hostDevices;
+var t97 = text2.hostDevices;
 var path10 = (host) => urlPath`/v1/hosts/${host}/devices`;
 function markCleaned(host, { address: address2, usedBy = "" }, done) {
   const run = async () => {
@@ -10245,58 +10755,58 @@ function markCleaned(host, { address: address2, usedBy = "" }, done) {
     done();
   };
   openDialog(
-    a(ActionDialog, { title: t93.cleanedTitle(address2), verb: t93.cleaned, danger: true, confirm: address2, command: () => novacron("host devices", [host], { cleaned: address2 }), run, children: a("p", { children: t93.cleanedEffect(usedBy) }) })
+    a(ActionDialog, { title: t97.cleanedTitle(address2), verb: t97.cleaned, danger: true, confirm: address2, command: () => novacron("host devices", [host], { cleaned: address2 }), run, children: a("p", { children: t97.cleanedEffect(usedBy) }) })
   );
 }
-var stateOf = ({ vm, problem, usedBy }) => vm || formatMessage(problem) || (usedBy ? t93.usedBy(usedBy) : t93.free);
+var stateOf = ({ vm, problem, usedBy }) => vm || formatMessage(problem) || (usedBy ? t97.usedBy(usedBy) : t97.free);
 var columns4 = (host, done) => [
   { id: "address", name: text2.columns.address, sortKey: ({ address: address2 }) => address2, cell: ({ address: address2 }) => address2 },
-  { id: "kind", name: t93.kind, wide: true, cell: ({ kind }) => kind },
-  { id: "description", name: t93.description, share: 2, wide: true, cell: ({ description, id: id2 }) => description || id2 },
+  { id: "kind", name: t97.kind, wide: true, cell: ({ kind }) => kind },
+  { id: "description", name: t97.description, share: 2, wide: true, cell: ({ description, id: id2 }) => description || id2 },
   { id: "state", name: text2.columns.state, share: 2, cell: (row) => a("span", { title: stateOf(row), children: stateOf(row) }) },
-  { id: "actions", name: text2.operations.actions, cell: (row) => row.usedBy && !row.vm && a(AdminButton, { label: t93.cleaned, act: () => markCleaned(host, row, done) }) }
+  { id: "actions", name: text2.operations.actions, cell: (row) => row.usedBy && !row.vm && a(AdminButton, { label: t97.cleaned, act: () => markCleaned(host, row, done) }) }
 ];
 function Devices({ host }) {
   const { value, refetch } = useFetch(host.status === "ready" ? path10(host.name) : void 0, { showsError: true });
   const offered = value?.devices?.filter(({ kind }) => kind) ?? [];
   if (!offered.length) return null;
   return a("section", { children: [
-    a("h2", { children: t93.title }),
-    a(Table, { secondary: true, name: t93.title, columns: columns4(host.name, refetch), rows: offered, id: ({ address: address2 }) => address2, order: "address" }),
+    a("h2", { children: t97.title }),
+    a(Table, { secondary: true, name: t97.title, columns: columns4(host.name, refetch), rows: offered, id: ({ address: address2 }) => address2, order: "address" }),
     a(Command, { line: novacron("host devices", [host.name]) })
   ] });
 }
 
 // src/pages/hosts/link.tsx
-var t94 = text2.hostNetwork;
+var t98 = text2.hostNetwork;
 var PEERS_MAX = 10;
 function Link({ host }) {
   const { link: link4, networkProblem, unreachablePeers = [] } = useFetch(urlPath`/v1/hosts/${host.name}`, { kinds: ["host link"] }).value ?? host;
   const unreachable = unreachablePeers.slice(0, PEERS_MAX).map(({ host: host2, heardAt }) => a("p", { children: [
     a(HostName, { name: host2 }),
     " ",
-    a("small", { children: heardAt ? [t94.lastHeard, " ", a(Time, { at: heardAt })] : t94.neverHeard })
+    a("small", { children: heardAt ? [t98.lastHeard, " ", a(Time, { at: heardAt })] : t98.neverHeard })
   ] }, host2));
   return a("section", { children: [
-    a("h2", { children: t94.title }),
+    a("h2", { children: t98.title }),
     networkProblem && a("p", { class: "message", children: formatMessage(networkProblem) }),
-    unreachable.length > 0 && a("p", { class: "message", children: t94.unreachable(unreachablePeers.length) }),
+    unreachable.length > 0 && a("p", { class: "message", children: t98.unreachable(unreachablePeers.length) }),
     link4 ? a(
       Facts,
       {
         of: [
-          [t94.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
-          [t94.endpoint, link4.endpoint || t94.behindNat],
+          [t98.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
+          [t98.endpoint, link4.endpoint || t98.behindNat],
           [text2.networks.mtu, link4.mtu],
-          [t94.key, a("code", { children: link4.key })]
+          [t98.key, a("code", { children: link4.key })]
         ]
       }
-    ) : a("p", { class: "hint", children: t94.none })
+    ) : a("p", { class: "hint", children: t98.none })
   ] });
 }
 
 // src/act/network.tsx
-var t95 = text2.networks;
+var t99 = text2.networks;
 var c7 = text2.conversion;
 var PREVIEW_MAX = 50;
 var networkPath = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/networks/${name2}`;
@@ -10306,20 +10816,20 @@ function projectField(projects2) {
 }
 var showCreated = ({ project: project2, name: name2 }) => navigate(networkPage(project2, name2));
 var isOfVlan = (path15) => path15.startsWith("vlan.");
-var createNetwork = () => edit({ kind: "network", title: t95.add, verb: t95.add, only: (path15) => !isOfVlan(path15), done: showCreated });
+var createNetwork = () => edit({ kind: "network", title: t99.add, verb: t99.add, only: (path15) => !isOfVlan(path15), done: showCreated });
 function addVlan() {
   const bridges = [...new Set(hosts.list().flatMap((host) => host.bridges ?? []))].sort();
   edit({
     kind: "network",
-    title: t95.addVlan,
-    verb: t95.addVlan,
+    title: t99.addVlan,
+    verb: t99.addVlan,
     only: (path15) => path15 === "name" || path15 === "project" || isOfVlan(path15),
     adjust: { "vlan.bridge": { required: true, suggestions: bridges }, "vlan.id": { required: true, path: "vlan" } },
     done: showCreated,
-    children: a("p", { children: t95.meanings.vlan })
+    children: a("p", { children: t99.meanings.vlan })
   });
 }
-var changeNetwork = (network) => edit({ kind: "network", object: network, title: t95.changeTitle(network.name) });
+var changeNetwork = (network) => edit({ kind: "network", object: network, title: t99.changeTitle(network.name) });
 function deleteNetwork(network) {
   const { name: name2, project: project2 } = network;
   const run = async () => {
@@ -10327,7 +10837,7 @@ function deleteNetwork(network) {
     navigate("/networks");
   };
   openDialog(
-    a(ActionDialog, { title: t95.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("network delete", [name2], { project: inProject(project2) }), run, children: a("p", { children: t95.deleteEffect }) })
+    a(ActionDialog, { title: t99.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("network delete", [name2], { project: inProject(project2) }), run, children: a("p", { children: t99.deleteEffect }) })
   );
 }
 function Join({ network }) {
@@ -10335,16 +10845,16 @@ function Join({ network }) {
   const all = useNetworks();
   const excluded = new Set([network, ...joined2].map(keyOf2));
   const others = new Map(all?.filter((other) => other.kind === "routed" && !excluded.has(keyOf2(other))).map((other) => [nameIn(project2, other), { project: other.project, name: other.name }]));
-  if (all && !others.size) return a(ActionDialog, { title: t95.joinTitle(name2), verb: t95.join, children: a("p", { children: t95.noOther }) });
+  if (all && !others.size) return a(ActionDialog, { title: t99.joinTitle(name2), verb: t99.join, children: a("p", { children: t99.noOther }) });
   return a(
     ActionDialog,
     {
-      title: t95.joinTitle(name2),
-      verb: t95.join,
-      fields: [{ name: "other", label: t95.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
+      title: t99.joinTitle(name2),
+      verb: t99.join,
+      fields: [{ name: "other", label: t99.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
       command: ({ other }) => novacron("network join", [name2, other], { project: inProject(project2) }),
       run: ({ other = "" }) => change("POST", `${networkPath(network)}:join`, { other: others.get(other) }),
-      children: a("p", { children: t95.joinEffect })
+      children: a("p", { children: t99.joinEffect })
     }
   );
 }
@@ -10355,12 +10865,12 @@ function leave(network, other) {
     a(
       ActionDialog,
       {
-        title: t95.leaveTitle(name2, nameIn(project2, other)),
-        verb: t95.leave,
+        title: t99.leaveTitle(name2, nameIn(project2, other)),
+        verb: t99.leave,
         danger: true,
         command: () => novacron("network leave", [name2, nameIn(project2, other)], { project: inProject(project2) }),
         run: () => change("POST", `${networkPath(network)}:leave`, { other }),
-        children: a("p", { children: t95.leaveEffect })
+        children: a("p", { children: t99.leaveEffect })
       }
     )
   );
@@ -10397,7 +10907,7 @@ function Preview({ conversion: { vms: vms3 = [], separatedProjectCount = 0, sepa
 var convertNat = (project2) => openDialog(a(Convert, { project: project2 }));
 
 // src/pages/hosts/adopt.tsx
-var t96 = text2.adoption;
+var t100 = text2.adoption;
 var Reasons = ({ title: title3, reasons = [] }) => reasons.length ? a($, { children: [
   a("p", { children: title3 }),
   a("ul", { class: "message consequences losses", tabIndex: 0, "aria-label": title3, children: reasons.map((reason2) => a("li", { children: formatMessage(reason2) }, reason2)) })
@@ -10409,25 +10919,25 @@ function Adopt({ host, vm: { uuid, name: foreignName = "" }, done }) {
   const isLossy = Boolean(value?.lost);
   const isPossible = value && !value.obstacles;
   const run = async ({ name: name2, project: project2 }) => {
-    follow(`${t96.verb} ${name2}`, await change("POST", `${path15}:adopt`, { name: name2, project: project2, acceptLosses: isLossy }));
+    follow(`${t100.verb} ${name2}`, await change("POST", `${path15}:adopt`, { name: name2, project: project2, acceptLosses: isLossy }));
     done();
   };
   return a(
     ActionDialog,
     {
-      title: t96.title(foreignName),
-      verb: t96.verb,
+      title: t100.title(foreignName),
+      verb: t100.verb,
       danger: isLossy,
       confirm: isPossible && isLossy ? foreignName : void 0,
       fields: isPossible ? [{ name: "name", label: text2.columns.name, required: true, value: value.name }, projectField(projects2)] : [],
       command: ({ name: name2, project: project2 }) => novacron("vm adopt", name2 ? [host, uuid, name2] : [host, uuid], { project: inProject(project2), "dry-run": !isPossible }),
       run: isPossible ? run : void 0,
       children: [
-        a("p", { children: t96.effect }),
-        value?.spec && a("p", { children: t96.size(value.spec.vcpus ?? 0, mib(value.spec.memoryMib), value.disks?.length ?? 0) }),
+        a("p", { children: t100.effect }),
+        value?.spec && a("p", { children: t100.size(value.spec.vcpus ?? 0, mib(value.spec.memoryMib), value.disks?.length ?? 0) }),
         !value && a("p", { class: error === void 0 ? "hint" : "wrong", children: error === void 0 ? text2.vms.loading : errorMessage(error) }),
-        a(Reasons, { title: t96.obstacles, reasons: value?.obstacles }),
-        a(Reasons, { title: t96.lost, reasons: value?.lost })
+        a(Reasons, { title: t100.obstacles, reasons: value?.obstacles }),
+        a(Reasons, { title: t100.lost, reasons: value?.lost })
       ]
     }
   );
@@ -10435,14 +10945,14 @@ function Adopt({ host, vm: { uuid, name: foreignName = "" }, done }) {
 var adopt2 = (props) => openDialog(a(Adopt, { ...props }));
 
 // src/pages/hosts/unmanaged.tsx
-var t97 = text2.hosts;
+var t101 = text2.hosts;
 function remove2(host, orphan, done) {
   const name2 = orphan.name || orphan.orphan || "";
   openDialog(
     a(
       ActionDialog,
       {
-        title: t97.deleteOrphan(name2),
+        title: t101.deleteOrphan(name2),
         verb: text2.form.delete,
         danger: true,
         confirm: name2,
@@ -10451,7 +10961,7 @@ function remove2(host, orphan, done) {
           await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
-        children: a("p", { children: t97.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
+        children: a("p", { children: t101.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
       }
     )
   );
@@ -10464,8 +10974,8 @@ function Unmanaged({ host }) {
   const foreign = found.value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
-      a("h2", { children: t97.orphans }),
-      a("p", { class: "hint", children: t97.orphansHint }),
+      a("h2", { children: t101.orphans }),
+      a("p", { class: "hint", children: t101.orphansHint }),
       a("table", { class: "plain", children: a("tbody", { children: orphans.map((orphan) => a("tr", { children: [
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
@@ -10474,8 +10984,8 @@ function Unmanaged({ host }) {
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
-      a("h2", { children: t97.foreign }),
-      a("p", { class: "hint", children: t97.foreignHint }),
+      a("h2", { children: t101.foreign }),
+      a("p", { class: "hint", children: t101.foreignHint }),
       a("table", { class: "plain", children: a("tbody", { children: foreign.map((vm) => a("tr", { children: [
         a("td", { children: vm.name }),
         a("td", { children: a(State, { state: vm.running ? "running" : "stopped" }) }),
@@ -10487,25 +10997,25 @@ function Unmanaged({ host }) {
 }
 
 // src/pages/hosts/detail.tsx
-var t98 = text2.hosts;
+var t102 = text2.hosts;
 var o = text2.overview;
-var COLUMNS17 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
+var COLUMNS18 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
 var IN_MENU = ["maintain", "test-wake", "notes", "silence"];
-var HINTS = { restore: t98.restoreHint, check: t98.probeHint };
+var HINTS = { restore: t102.restoreHint, check: t102.probeHint };
 function HostPage({ names: [name2 = ""] }) {
   const host = useHostsWithAllocation().find((row) => row.name === name2);
   const guests = useRows(vms2).filter((vm) => vm.host === name2);
   const showsForecast = useShowsForecast();
   const within = [text2.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name2, within, children: hosts.complete ? t98.missing : text2.footer.connecting });
+  if (!host) return a(Heading, { title: name2, within, children: hosts.complete ? t102.missing : text2.footer.connecting });
   const state3 = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("admin", "cluster") && a(Actions6, { host }), children: [
       a(State, { state: state3 }),
-      a("span", { children: t98.vms(guests.length) })
+      a("span", { children: t102.vms(guests.length) })
     ] }),
-    t98.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t98.meaning[state3] }),
+    t102.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t102.meaning[state3] }),
     host.powerFailure && a("p", { class: "message", children: formatMessage(host.powerFailure) }),
     a("div", { class: showsForecast ? "" : "two", children: [
       a("div", { children: [
@@ -10516,8 +11026,8 @@ function HostPage({ names: [name2 = ""] }) {
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
           a("header", { children: [
-            a("h2", { children: t98.allocated }),
-            a("small", { children: t98.allocatedHint })
+            a("h2", { children: t102.allocated }),
+            a("small", { children: t102.allocatedHint })
           ] }),
           a(Meter, { label: text2.hardware.vcpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
           a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
@@ -10526,17 +11036,17 @@ function HostPage({ names: [name2 = ""] }) {
             Facts,
             {
               of: [
-                [t98.node, host.node],
-                [t98.driver, host.driver],
-                [t98.cpu, host.cpu],
-                [t98.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [t102.node, host.node],
+                [t102.driver, host.driver],
+                [t102.cpu, host.cpu],
+                [t102.free, host.freeDiskMib && mib(host.freeDiskMib)],
                 [text2.projects.bridges, host.bridges?.join(", ")],
-                [t98.pools, host.pools?.join(", ")],
+                [t102.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t98.fencing, host.far ? t98.farFencing : t98.fencings[host.fencing ?? ""] ?? host.fencing],
-                [t98.ended, host.ended && (host.ended === "guard" ? t98.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t98.endedBy[host.ended])],
+                [t102.fencing, host.far ? t102.farFencing : t102.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t102.ended, host.ended && (host.ended === "guard" ? t102.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t102.endedBy[host.ended])],
                 [text2.power.reason, host.powerReason],
-                [t98.can, host.capabilities?.join(", ")]
+                [t102.can, host.capabilities?.join(", ")]
               ]
             }
           ),
@@ -10546,7 +11056,7 @@ function HostPage({ names: [name2 = ""] }) {
     ] }),
     a("section", { children: [
       a("h2", { children: text2.pages.vms }),
-      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS17, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t98.empty }) })
+      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS18, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t102.empty }) })
     ] }),
     !isZone(host) && a(Devices, { host }),
     host.status !== "asleep" && a(Unmanaged, { host })
@@ -10587,7 +11097,7 @@ function base64(chunk) {
 }
 
 // src/pages/images/add.tsx
-var t99 = text2.images;
+var t103 = text2.images;
 function AddImage() {
   const id2 = j();
   const [disk2, setDisk] = s();
@@ -10597,138 +11107,138 @@ function AddImage() {
   return a(
     ActionDialog,
     {
-      title: t99.add,
-      verb: disk2 ? t99.upload : t99.addEmpty,
+      title: t103.add,
+      verb: disk2 ? t103.upload : t103.addEmpty,
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "debian" },
-        { name: "project", label: text2.columns.project, hint: t99.projectHint },
+        { name: "project", label: text2.columns.project, hint: t103.projectHint },
         { name: "os", label: text2.devices.os, kind: "select", options: text2.devices.systems, value: "linux" }
       ],
       command: ({ name: name2, project: project2, os }) => novacron("image create", [name2], { ...disk2 && { [isIsoFile(disk2) ? "iso" : "disk"]: disk2.name }, os: os === "windows" && os, project: project2 }),
       run: async ({ name: name2, project: project2, os }) => {
         await dryRun({ method: "POST", path: "/v1/images", body: { name: name2, project: project2 } });
         const uploaded = disk2 && await uploadDisk(disk2, setSent, end.current.signal);
-        await change("POST", "/v1/images", { name: name2, project: project2, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t99.empty, ...uploaded });
+        await change("POST", "/v1/images", { name: name2, project: project2, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t103.empty, ...uploaded });
       },
       children: [
-        a("p", { children: t99.addHint }),
+        a("p", { children: t103.addHint }),
         a("div", { class: "field", children: [
-          a("label", { for: id2, children: t99.disk }),
+          a("label", { for: id2, children: t103.disk }),
           a("input", { id: id2, type: "file", "aria-describedby": `${id2}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
-          a("p", { class: "hint", id: `${id2}-hint`, children: t99.diskHint })
+          a("p", { class: "hint", id: `${id2}-hint`, children: t103.diskHint })
         ] }),
-        disk2 && sent !== void 0 && a(Meter, { label: t99.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
+        disk2 && sent !== void 0 && a(Meter, { label: t103.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
       ]
     }
   );
 }
 
 // src/pages/images/page.tsx
-var t100 = text2.images;
+var t104 = text2.images;
 var c8 = text2.columns;
 function remove3({ id: id2, name: name2, project: project2 }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t100.deleteTitle(name2),
+        title: t104.deleteTitle(name2),
         verb: text2.form.delete,
         danger: true,
         confirm: name2,
         command: () => novacron("image delete", [name2], { project: project2 }),
         run: () => change("DELETE", urlPath`/v1/images/${id2}`),
-        children: a("p", { children: t100.deleteEffect })
+        children: a("p", { children: t104.deleteEffect })
       }
     )
   );
 }
 function retire({ id: id2, name: name2, project: project2 }) {
   openDialog(
-    a(ActionDialog, { title: t100.retireTitle(name2), verb: t100.retire, danger: true, confirm: name2, command: () => novacron("image retire", [name2], { project: project2 }), run: () => change("DELETE", urlPath`/v1/images/${id2}?retire=true`), children: a("p", { children: t100.retireEffect }) })
+    a(ActionDialog, { title: t104.retireTitle(name2), verb: t104.retire, danger: true, confirm: name2, command: () => novacron("image retire", [name2], { project: project2 }), run: () => change("DELETE", urlPath`/v1/images/${id2}?retire=true`), children: a("p", { children: t104.retireEffect }) })
   );
 }
-var COLUMNS18 = [
+var COLUMNS19 = [
   { id: "name", name: c8.name, share: 1.6, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2, retired }) => a($, { children: [
     name2,
     " ",
-    retired && a("small", { children: t100.retired })
+    retired && a("small", { children: t104.retired })
   ] }) },
-  { id: "project", name: c8.project, share: 1, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t100.all },
-  { id: "size", name: t100.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
+  { id: "project", name: c8.project, share: 1, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 || t104.all },
+  { id: "size", name: t104.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name: name2 }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name2}`)}`, children: vms3 }) },
-  { id: "copies", name: t100.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
-  { id: "origin", name: t100.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
+  { id: "copies", name: t104.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
+  { id: "origin", name: t104.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && !(image.retired && image.vms) && a("button", { type: "button", class: "small danger-text", onClick: () => image.vms ? retire(image) : remove3(image), children: image.vms ? t100.retire : text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && !(image.retired && image.vms) && a("button", { type: "button", class: "small danger-text", onClick: () => image.vms ? retire(image) : remove3(image), children: image.vms ? t104.retire : text2.form.delete })
   }
 ];
 function Images() {
   const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t100.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t104.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t100.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t104.add })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t100.filter }),
+      a(Filter, { label: t104.filter }),
       rows.length === value?.images?.length && a(Command, { line: novacron("image list") })
     ] }),
-    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS18, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t100.none }) })
+    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS19, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t104.none }) })
   ] });
 }
 
 // src/act/address.tsx
-var t101 = text2.addresses;
+var t105 = text2.addresses;
 var path11 = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/addresses/${name2}`;
 var poolPath = (name2) => urlPath`/v1/address-pools/${name2}`;
 var vmField = (project2) => ({ vm: { suggestions: connectedNames(vms2.list(), project2) } });
-var createAddress = () => edit({ kind: "address", title: t101.add, verb: t101.add, adjust: vmField() });
-var moveAddress = (address2) => edit({ kind: "address", object: address2, title: t101.moveTitle(address2.name), verb: t101.move, adjust: vmField(address2.project), children: a("p", { children: t101.moveEffect(address2.ip) }) });
+var createAddress = () => edit({ kind: "address", title: t105.add, verb: t105.add, adjust: vmField() });
+var moveAddress = (address2) => edit({ kind: "address", object: address2, title: t105.moveTitle(address2.name), verb: t105.move, adjust: vmField(address2.project), children: a("p", { children: t105.moveEffect(address2.ip) }) });
 function deleteAddress(address2) {
   const { name: name2, project: project2, ip } = address2;
   openDialog(
-    a(ActionDialog, { title: t101.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("address delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path11(address2)), children: a("p", { children: t101.deleteEffect(ip) }) })
+    a(ActionDialog, { title: t105.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("address delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path11(address2)), children: a("p", { children: t105.deleteEffect(ip) }) })
   );
 }
-var setPool = (pool) => edit({ kind: "address-pool", object: pool, title: pool ? t101.changePool(pool.name) : t101.addPool, children: a("p", { children: t101.poolEffect }) });
+var setPool = (pool) => edit({ kind: "address-pool", object: pool, title: pool ? t105.changePool(pool.name) : t105.addPool, children: a("p", { children: t105.poolEffect }) });
 function deletePool({ name: name2, first, last }) {
   openDialog(
-    a(ActionDialog, { title: t101.deletePool(name2), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name2]), run: () => change("DELETE", poolPath(name2)), children: a("p", { children: t101.rangeOf(first, last) }) })
+    a(ActionDialog, { title: t105.deletePool(name2), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name2]), run: () => change("DELETE", poolPath(name2)), children: a("p", { children: t105.rangeOf(first, last) }) })
   );
 }
 
 // src/pages/networks/head.tsx
-var t102 = text2.networks;
+var t106 = text2.networks;
 var TITLE9 = text2.pages.networks ?? "";
 var Head = ({ tab, about, actions: actions2 }) => a($, { children: [
   a(Heading, { title: TITLE9, actions: actions2, children: about }),
-  a(Tabs, { label: TITLE9, base: "/networks", current: tab, tabs: Object.entries(t102.parts) })
+  a(Tabs, { label: TITLE9, base: "/networks", current: tab, tabs: Object.entries(t106.parts) })
 ] });
 
 // src/pages/networks/addresses.tsx
-var t103 = text2.addresses;
+var t107 = text2.addresses;
 var c9 = text2.columns;
 var TITLE10 = text2.networks.parts.addresses;
 var NAMES6 = { project: "project", name: "name", pool: "pool", vm: "vm" };
-var COLUMNS19 = [
+var COLUMNS20 = [
   { id: "name", name: c9.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "ip", name: t103.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
-  { id: "vm", name: t103.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project: project2, vm }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/network`, children: vm }) },
+  { id: "ip", name: t107.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
+  { id: "vm", name: t107.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project: project2, vm }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/network`, children: vm }) },
   { id: "project", name: c9.project, wide: true, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "pool", name: t103.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
+  { id: "pool", name: t107.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (address2) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t103.move }),
+      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t107.move }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteAddress(address2), children: text2.form.delete })
     ] })
   }
@@ -10739,14 +11249,14 @@ function Addresses() {
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name: name2, ip, vm, project: project2, pool }) => matchesFilter(parts, { words: [name2, ip, vm, project2, pool].join(" "), fields: { project: project2, name: name2, pool, vm } }));
   const selected = selector(parts, NAMES6, all ?? [], rows);
-  const actions2 = hasRole("operator") && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t103.needsPool, onClick: () => createAddress(), children: t103.add });
+  const actions2 = hasRole("operator") && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t107.needsPool, onClick: () => createAddress(), children: t107.add });
   return a($, { children: [
-    a(Head, { tab: "addresses", about: t103.what, actions: actions2 }),
+    a(Head, { tab: "addresses", about: t107.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t103.filter }),
+      a(Filter, { label: t107.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("address list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE10, columns: COLUMNS19, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t103.none }) }),
+    a(Table, { name: TITLE10, columns: COLUMNS20, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t107.none }) }),
     pools && a(Pools, { pools })
   ] });
 }
@@ -10754,29 +11264,29 @@ var toNumber = (ipv4) => ipv4.split(".").reduce((sum2, byte) => sum2 * 256 + Num
 var quotaLabels = ({ quotas = {} }) => Object.fromEntries(Object.entries(quotas).map(([project2, quota]) => [project2, String(quota)]));
 var POOL_COLUMNS = [
   { id: "name", name: c9.name, sortKey: ({ name: name2 }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "range", name: t103.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t103.rangeOf(first, last) },
-  { id: "used", name: t103.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
-  { id: "quotas", name: t103.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
+  { id: "range", name: t107.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t107.rangeOf(first, last) },
+  { id: "used", name: t107.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
+  { id: "quotas", name: t107.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (pool) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => setPool(pool), children: text2.vm.change }),
-      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t103.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
+      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t107.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
     ] })
   }
 ];
 var Pools = ({ pools }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: t103.pools }),
-    a(ActionGroup, { children: a(AdminButton, { label: t103.addPool, act: () => setPool() }) })
+    a("h2", { children: t107.pools }),
+    a(ActionGroup, { children: a(AdminButton, { label: t107.addPool, act: () => setPool() }) })
   ] }),
-  a(Table, { secondary: true, name: t103.pools, columns: POOL_COLUMNS, rows: pools, id: ({ name: name2 }) => name2, order: "name", empty: a("p", { children: t103.noPools }) }),
+  a(Table, { secondary: true, name: t107.pools, columns: POOL_COLUMNS, rows: pools, id: ({ name: name2 }) => name2, order: "name", empty: a("p", { children: t107.noPools }) }),
   a(Command, { line: novacron("address pool list") })
 ] });
 
 // src/pages/networks/check.tsx
-var t104 = text2.connection;
+var t108 = text2.connection;
 var STATES3 = { yes: "done", unknown: "warning", no: "refused" };
 var KINDS3 = ["vm", "host", "host link", "network", "firewall", "address", "setting"];
 var POLL_MS8 = 1e4;
@@ -10794,10 +11304,10 @@ function CheckConnection() {
   const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
   const fields2 = [
     project2,
-    { name: "from", label: t104.from, hint: t104.fromHint, required: true, suggestions },
-    { name: "to", label: t104.to, required: true, suggestions },
-    { name: "port", label: t104.port, hint: t104.portHint },
-    { name: "ipv6", label: t104.ipv6, kind: "check" }
+    { name: "from", label: t108.from, hint: t108.fromHint, required: true, suggestions },
+    { name: "to", label: t108.to, required: true, suggestions },
+    { name: "port", label: t108.port, hint: t108.portHint },
+    { name: "ipv6", label: t108.ipv6, kind: "check" }
   ];
   const values = filled(fields2, { ...asked, ...typed });
   const { value, error } = useFetch(questionPath(asked), { kinds: KINDS3, pollMs: POLL_MS8, showsError: true });
@@ -10807,14 +11317,14 @@ function CheckConnection() {
   };
   const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
   return a($, { children: [
-    a(Head, { tab: "check", about: t104.what }),
+    a(Head, { tab: "check", about: t108.what }),
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: [{ id: "", title: "", fields: fields2 }], values, input }),
-        a("div", { class: "buttons", children: a("button", { class: "main", children: t104.verb }) }),
+        a("div", { class: "buttons", children: a("button", { class: "main", children: t108.verb }) }),
         a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
       ] }),
-      a("section", { "aria-label": t104.result, children: [
+      a("section", { "aria-label": t108.result, children: [
         a("div", { role: "status", children: value ? a(Sentence, { explanation: value }) : error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }) }),
         value && a(Checks, { explanation: value })
       ] })
@@ -10824,57 +11334,57 @@ function CheckConnection() {
 var Sentence = ({ explanation: { answer, sentence, source, destination } }) => a("p", { class: "answer", children: [
   a(StateIcon, { state: STATES3[answer] }),
   a("span", { children: [
-    t104.answers[answer],
+    t108.answers[answer],
     ": ",
     sentence,
     ".",
     source && a("small", { children: text2.history.arrow(source, destination) })
   ] })
 ] });
-var Checks = ({ explanation: { checks: checks2 = [] } }) => a("table", { class: "plain checks", "aria-label": t104.checks, children: [
+var Checks = ({ explanation: { checks: checks2 = [] } }) => a("table", { class: "plain checks", "aria-label": t108.checks, children: [
   a("thead", { children: a("tr", { children: [
-    a("th", { children: t104.condition }),
-    a("th", { children: t104.holds }),
-    a("th", { children: t104.reason })
+    a("th", { children: t108.condition }),
+    a("th", { children: t108.holds }),
+    a("th", { children: t108.reason })
   ] }) }),
   a("tbody", { children: checks2.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
     a("td", { children: subject }),
-    a("td", { children: a(State, { state: STATES3[answer], word: t104.answers[answer].toLowerCase() }) }),
+    a("td", { children: a(State, { state: STATES3[answer], word: t108.answers[answer].toLowerCase() }) }),
     a("td", { children: reason2 })
   ] }, subject)) })
 ] });
 
 // src/pages/networks/members.tsx
-var t105 = text2.networks;
+var t109 = text2.networks;
 var c10 = text2.columns;
 var membersOf = (vm) => (vm.nicAddresses ?? []).map((address2) => ({ vm, nic: address2.nic ?? 0, address: address2 }));
 var link3 = ({ vm }) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/hardware`, children: vm.name });
-var COLUMNS20 = [
+var COLUMNS21 = [
   { id: "name", name: c10.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link3 },
-  { id: "state", name: c10.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => a(State, { state: vm.phase }) },
+  { id: "state", name: c10.state, wide: true, sortKey: ({ vm }) => vmState(vm), cell: ({ vm }) => a(State, { state: vmState(vm) }) },
   { id: "project", name: c10.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
-  { id: "network", name: t105.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
-  { id: "ipv4", name: t105.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
-  { id: "ipv6", name: t105.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
-  { id: "mac", name: t105.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
+  { id: "network", name: t109.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
+  { id: "ipv4", name: t109.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
+  { id: "ipv6", name: t109.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
+  { id: "mac", name: t109.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
   { id: "host", name: c10.host, wide: true, sortKey: ({ vm }) => vm.host ?? "", cell: ({ vm }) => vm.host && a(HostName, { name: vm.host }) },
   { id: "labels", name: c10.labels, share: 2, wide: true, cell: ({ vm }) => a(Labels, { labels: vm.spec.labels }) }
 ];
-var only2 = (ids2) => COLUMNS20.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
+var only2 = (ids2) => COLUMNS21.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
 var LAYOUTS = { network: only2("name state ipv4 ipv6 mac host"), vlan: only2("name state mac host labels"), open: only2("name state project network ipv4 labels") };
 var Members2 = ({ name: name2, layout, rows, empty }) => a(Table, { name: name2, columns: LAYOUTS[layout], rows, id: ({ vm, nic }) => `${vm.id} ${nic}`, order: "name", empty: a("p", { children: empty }) });
 
 // src/pages/networks/detail.tsx
-var t106 = text2.networks;
+var t110 = text2.networks;
 var TITLE11 = text2.pages.vms ?? "";
 function NetworkPage({ names: [project2 = "", name2 = ""] }) {
   const { value: network, error } = useFetch(networkPath({ project: project2, name: name2 }), { kinds: ["network", "vm", "setting"], showsError: true });
   const within = [text2.pages.networks ?? "", "/networks"];
-  if (!network) return a(Heading, { title: name2, within, children: placeholderText(error, t106.missing(project2)) });
+  if (!network) return a(Heading, { title: name2, within, children: placeholderText(error, t110.missing(project2)) });
   const { kind, vlan, prefixes: prefixes2, ipv6, routed, mtu } = network;
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("operator") && a(Actions7, { network }), children: [
-      a("span", { children: t106.meanings[kind] }),
+      a("span", { children: t110.meanings[kind] }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -10884,7 +11394,7 @@ function NetworkPage({ names: [project2 = "", name2 = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: text2.vm.what }),
-        a(Facts, { of: [[t106.kind, vlan ? t106.vlanOn(vlan.id, vlan.bridge) : t106.kinds[kind]], [t106.ipv4, prefixes2?.join(", ")], [t106.ipv6, ipv6], [t106.routed, routed?.join(", ")], [t106.mtu, mtu]] }),
+        a(Facts, { of: [[t110.kind, vlan ? t110.vlanOn(vlan.id, vlan.bridge) : t110.kinds[kind]], [t110.ipv4, prefixes2?.join(", ")], [t110.ipv6, ipv6], [t110.routed, routed?.join(", ")], [t110.mtu, mtu]] }),
         a(Command, { line: novacron("network get", [name2], { project: inProject(project2) }) })
       ] }),
       kind === "routed" && a(Joined, { network })
@@ -10895,21 +11405,21 @@ function NetworkPage({ names: [project2 = "", name2 = ""] }) {
 var Actions7 = ({ network }) => a($, { children: [
   a("a", { class: "button", "data-key": "c", href: urlPath`/vms/new?project=${network.project}&network=${network.name}`, children: text2.create.title }),
   !network.vlan && a("button", { type: "button", onClick: () => changeNetwork(network), children: text2.vm.change }),
-  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t106.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
+  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t110.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
 ] });
 function Joined({ network }) {
   const scope = session.get()?.project;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t106.joined }),
-      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t106.join }) })
+      a("h2", { children: t110.joined }),
+      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t110.join }) })
     ] }),
-    !network.joined && a("p", { class: "hint", children: t106.notJoined }),
+    !network.joined && a("p", { class: "hint", children: t110.notJoined }),
     a("ul", { class: "joined", children: network.joined?.map((other) => {
       const name2 = nameIn(network.project, other);
       return a("li", { children: [
         scope && scope !== other.project ? name2 : a("a", { href: networkPage(other.project, other.name), children: name2 }),
-        hasRole("admin") && a(ActionGroup, { label: name2, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t106.leave }) })
+        hasRole("admin") && a(ActionGroup, { label: name2, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t110.leave }) })
       ] }, keyOf2(other));
     }) })
   ] });
@@ -10930,17 +11440,17 @@ function NetworkVms({ network }) {
       a("span", { class: "hint", children: vms2.truncated ? text2.vms.truncated(vms2.size) : text2.vms.count(filter ? new Set(rows.map(({ vm }) => vm)).size : total2, total2) })
     ] }),
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
-    a(Members2, { name: TITLE11, layout: network.vlan ? "vlan" : "network", rows, empty: !vms2.complete ? text2.vms.loading : total2 ? text2.vms.none : t106.noVms })
+    a(Members2, { name: TITLE11, layout: network.vlan ? "vlan" : "network", rows, empty: !vms2.complete ? text2.vms.loading : total2 ? text2.vms.none : t110.noVms })
   ] });
 }
 
 // src/act/firewall.tsx
-var t107 = text2.firewalls;
+var t111 = text2.firewalls;
 var path12 = ({ project: project2, name: name2 }) => urlPath`/v1/projects/${project2}/firewalls/${name2}`;
 var SOURCE_VMS = {
   fields: (from) => [
-    { name: "from", label: t107.from, kind: "pairs", format: PAIRS, value: toLines(from?.labels), path: "spec.from" },
-    { name: "fromAll", label: t107.fromAll, kind: "check", value: from && !from.labels ? "true" : "" }
+    { name: "from", label: t111.from, kind: "pairs", format: PAIRS, value: toLines(from?.labels), path: "spec.from" },
+    { name: "fromAll", label: t111.fromAll, kind: "check", value: from && !from.labels ? "true" : "" }
   ],
   read: ({ from, fromAll }) => from?.trim() ? { labels: fromLines(from) } : fromAll ? {} : void 0
 };
@@ -10955,9 +11465,9 @@ var toSpec2 = (v3) => ({
   ports: listOf(v3.ports, "all")
 });
 function check(v3, old = {}) {
-  if (v3.fromAll && v3.from?.trim()) throw ApiError.invalid("spec.from", t107.notBoth);
-  if (old.ports?.length && !v3.ports?.trim()) throw ApiError.invalid("spec.ports", t107.emptiedPorts);
-  if (hasSources(old) && !hasSources(toSpec2(v3)) && !v3.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t107.emptiedSources);
+  if (v3.fromAll && v3.from?.trim()) throw ApiError.invalid("spec.from", t111.notBoth);
+  if (old.ports?.length && !v3.ports?.trim()) throw ApiError.invalid("spec.ports", t111.emptiedPorts);
+  if (hasSources(old) && !hasSources(toSpec2(v3)) && !v3.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t111.emptiedSources);
 }
 function Preview2({ project: project2, spec }) {
   const all = useRows(vms2);
@@ -10965,39 +11475,39 @@ function Preview2({ project: project2, spec }) {
   return a("p", { class: "message fine", children: [
     ruleText(spec),
     " ",
-    !vms2.truncated && t107.preview(selected(spec.to), spec.from && selected(spec.from.labels))
+    !vms2.truncated && t111.preview(selected(spec.to), spec.from && selected(spec.from.labels))
   ] });
 }
 function setFirewall(firewall) {
   edit({
     kind: "firewall",
     object: firewall,
-    title: firewall ? t107.changeTitle(firewall.name) : t107.add,
-    verb: firewall ? text2.form.save : t107.add,
+    title: firewall ? t111.changeTitle(firewall.name) : t111.add,
+    verb: firewall ? text2.form.save : t111.add,
     large: true,
     adjust: FIELDS3,
     check: (values) => check(values, firewall?.spec),
     preview: (values) => a(Preview2, { project: firewall?.project ?? values.project, spec: toSpec2(values) }),
-    children: firewall && a("p", { children: t107.changeEffect })
+    children: firewall && a("p", { children: t111.changeEffect })
   });
 }
 function deleteFirewall(firewall) {
   const { name: name2, project: project2, spec } = firewall;
   openDialog(
-    a(ActionDialog, { title: t107.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("firewall delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path12(firewall)), children: [
+    a(ActionDialog, { title: t111.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("firewall delete", [name2], { project: inProject(project2) }), run: () => change("DELETE", path12(firewall)), children: [
       a("p", { children: ruleText(spec) }),
-      a("p", { children: t107.deleteEffect })
+      a("p", { children: t111.deleteEffect })
     ] })
   );
 }
 
 // src/pages/networks/rules.tsx
-var t108 = text2.firewalls;
+var t112 = text2.firewalls;
 var RULES_MAX = 50;
 var NAMES_MAX = 6;
 var Rules2 = ({ firewalls: firewalls2 }) => a($, { children: [
   a("ul", { class: "rules", "aria-label": text2.networks.parts.firewalls, children: firewalls2.slice(0, RULES_MAX).map((firewall) => a(Rule, { firewall }, keyOf2(firewall))) }),
-  firewalls2.length > RULES_MAX && a("p", { class: "hint", children: t108.more(firewalls2.length - RULES_MAX) })
+  firewalls2.length > RULES_MAX && a("p", { class: "hint", children: t112.more(firewalls2.length - RULES_MAX) })
 ] });
 function Rule({ firewall }) {
   const { project: project2, name: name2, spec, protectedVms, sourceVms, unprotectedVms } = firewall;
@@ -11010,18 +11520,18 @@ function Rule({ firewall }) {
       ] }),
       a("p", { children: ruleText(spec) }),
       a("p", { class: "hint", children: [
-        t108.protects,
+        t112.protects,
         " ",
         a(Selected3, { project: project2, labels: spec.to, vms: protectedVms }),
         spec.from && a($, { children: [
-          ` · ${t108.letsIn} `,
+          ` · ${t112.letsIn} `,
           a(Selected3, { project: project2, labels: spec.from.labels, vms: sourceVms })
         ] })
       ] }),
       Boolean(unprotectedVms?.count) && a("p", { class: "hint", children: [
         a(StateIcon, { state: "warning" }),
         " ",
-        t108.unprotected,
+        t112.unprotected,
         " ",
         a(Selected3, { project: project2, labels: spec.to, vms: unprotectedVms })
       ] })
@@ -11033,15 +11543,15 @@ function Rule({ firewall }) {
   ] });
 }
 function Selected3({ project: project2, labels, vms: { count: count2 = 0, names = [] } = {} }) {
-  if (!count2) return a($, { children: t108.noVm });
+  if (!count2) return a($, { children: t112.noVm });
   return a($, { children: [
     names.slice(0, NAMES_MAX).map((name2, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project2}/${name2}/network`, children: name2 })]),
-    count2 > NAMES_MAX && [` ${t108.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project2}`, ...toPairs(labels)].join(" ")}`, children: t108.moreVms(count2 - NAMES_MAX) })]
+    count2 > NAMES_MAX && [` ${t112.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project2}`, ...toPairs(labels)].join(" ")}`, children: t112.moreVms(count2 - NAMES_MAX) })]
   ] });
 }
 
 // src/pages/networks/firewalls.tsx
-var t109 = text2.firewalls;
+var t113 = text2.firewalls;
 function matches(parts, { name: name2, project: project2, spec, protectedVms, sourceVms }) {
   const words2 = [name2, project2, ruleText(spec), ...protectedVms?.names ?? [], ...sourceVms?.names ?? []];
   return matchesFilter(parts, { words: words2.join(" ").toLowerCase(), fields: { project: project2, name: name2 }, labels: spec.to });
@@ -11052,16 +11562,16 @@ function Firewalls() {
   const parts = A(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
   const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
-  const actions2 = hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => setFirewall(), children: t109.add });
+  const actions2 = hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => setFirewall(), children: t113.add });
   return a($, { children: [
-    a(Head, { tab: "firewalls", about: t109.what, actions: actions2 }),
+    a(Head, { tab: "firewalls", about: t113.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t109.filter }),
+      a(Filter, { label: t113.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("firewall list"), [], { selector: selected }) })
     ] }),
     a("section", { children: [
       a("h2", { class: "unseen", children: text2.networks.parts.firewalls }),
-      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t109.none })
+      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t113.none })
     ] }),
     all && a(OpenVms, { firewalls: all, parts })
   ] });
@@ -11081,26 +11591,26 @@ function OpenVms({ firewalls: firewalls2, parts }) {
   const rows = A(() => shown2.flatMap(membersOf), [shown2]);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t109.open }),
+      a("h2", { children: t113.open }),
       a("span", { class: "hint", children: vms2.truncated ? text2.vms.truncated(vms2.size) : vms2.complete && text2.vms.count(shown2.length, open2.length) })
     ] }),
-    a("p", { class: "hint", children: t109.openHint }),
-    a(Members2, { name: t109.open, layout: "open", rows, empty: !vms2.complete ? text2.vms.loading : open2.length ? text2.vms.none : t109.noneOpen })
+    a("p", { class: "hint", children: t113.openHint }),
+    a(Members2, { name: t113.open, layout: "open", rows, empty: !vms2.complete ? text2.vms.loading : open2.length ? text2.vms.none : t113.noneOpen })
   ] });
 }
 
 // src/pages/networks/page.tsx
-var t110 = text2.networks;
+var t114 = text2.networks;
 var c11 = text2.columns;
 var NAMES7 = { project: "project", kind: "kind" };
-var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t110.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
+var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t114.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
 var joined = ({ project: project2, joined: joined2 = [] }) => joined2.map((other) => nameIn(project2, other)).join(", ");
-var COLUMNS21 = [
+var COLUMNS22 = [
   { id: "name", name: c11.name, share: 1.4, sortKey: ({ name: name2 }) => name2, cell: ({ project: project2, name: name2 }) => a("a", { href: networkPage(project2, name2), children: name2 }) },
   { id: "project", name: c11.project, sortKey: ({ project: project2 }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "kind", name: t110.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t110.kinds[kind] },
-  { id: "prefixes", name: t110.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
-  { id: "joined", name: t110.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
+  { id: "kind", name: t114.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t114.kinds[kind] },
+  { id: "prefixes", name: t114.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
+  { id: "joined", name: t114.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, descending: true, sortKey: ({ vms: vms3 }) => vms3?.count ?? 0, cell: ({ vms: vms3 }) => count(vms3?.count) }
 ];
 function Networks() {
@@ -11111,17 +11621,17 @@ function Networks() {
   );
   const selected = selector(parts, NAMES7, all ?? [], rows);
   const actions2 = hasRole("operator") && a($, { children: [
-    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(), children: t110.addVlan }),
-    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(), children: t110.add })
+    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(), children: t114.addVlan }),
+    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(), children: t114.add })
   ] });
   return a($, { children: [
-    a(Head, { tab: "networks", about: t110.what, actions: actions2 }),
+    a(Head, { tab: "networks", about: t114.what, actions: actions2 }),
     a(Conversions, { projects: projects2 ?? [] }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t110.filter }),
+      a(Filter, { label: t114.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("network list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: t110.parts.networks, columns: COLUMNS21, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t110.none }) })
+    a(Table, { name: t114.parts.networks, columns: COLUMNS22, rows, id: keyOf2, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t114.none }) })
   ] });
 }
 var isOnHostNat = ({ spec, nicAddresses = [] }) => !spec.rent && Boolean(spec.nics?.some(({ network }, position) => network === "nat" && !nicAddresses.some(({ nic = 0 }) => nic === position)));
@@ -11139,12 +11649,12 @@ function Conversions({ projects: projects2 }) {
 }
 
 // src/pages/operations/turns.tsx
-var t111 = text2.maintenance;
+var t115 = text2.maintenance;
 var sign = ({ step, failed }) => failed ? "failed" : step === "pending" ? "queued" : step === "done" ? "done" : "underway";
-var COLUMNS22 = [
-  { id: "node", name: t111.machine, cell: ({ node }) => node },
+var COLUMNS23 = [
+  { id: "node", name: t115.machine, cell: ({ node }) => node },
   { id: "hosts", name: text2.pages.hosts ?? "", share: 1.5, wide: true, cell: ({ hosts: hosts3 }) => hosts3?.join(", ") },
-  { id: "step", name: t111.step, cell: (row) => a(State, { state: sign(row), word: row.step }) },
+  { id: "step", name: t115.step, cell: (row) => a(State, { state: sign(row), word: row.step }) },
   { id: "message", name: text2.operations.message, share: 3, cell: ({ message }) => a("span", { class: "reason", title: message, children: message }) }
 ];
 function Turns({ operation }) {
@@ -11154,27 +11664,27 @@ function Turns({ operation }) {
   const drained = manual && status2 === "running" ? turns.filter(({ step }) => step === "running") : [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t111.machines }),
-      drained.length > 0 && a(ActionGroup, { children: a(AdminButton, { label: t111.skip, act: () => resume2(operation) }) })
+      a("h2", { children: t115.machines }),
+      drained.length > 0 && a(ActionGroup, { children: a(AdminButton, { label: t115.skip, act: () => resume2(operation) }) })
     ] }),
-    drained.map(({ node = "" }) => a("p", { class: "message", children: t111.reboot(node) }, node)),
-    status2 === "stuck" && a("p", { class: "message", children: t111.stuck }),
-    a(Table, { secondary: true, name: t111.machines, columns: COLUMNS22, rows: turns, id: ({ node = "" }) => node, rowLabel: ({ node = "" }) => node })
+    drained.map(({ node = "" }) => a("p", { class: "message", children: t115.reboot(node) }, node)),
+    status2 === "stuck" && a("p", { class: "message", children: t115.stuck }),
+    a(Table, { secondary: true, name: t115.machines, columns: COLUMNS23, rows: turns, id: ({ node = "" }) => node, rowLabel: ({ node = "" }) => node })
   ] });
 }
 
 // src/pages/operations/detail.tsx
-var t112 = text.operations;
+var t116 = text.operations;
 function hostOf(project2, name2) {
   const vm = name2 && vms2.list().find((vm2) => vm2.name === name2 && vm2.project === project2);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t112.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t116.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t112.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t112.nowOn, wide: true, share: 1.5, cell: ({ project: project2, vm }) => hostOf(project2, vm) },
-  { id: "message", name: t112.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t116.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t116.nowOn, wide: true, share: 1.5, cell: ({ project: project2, vm }) => hostOf(project2, vm) },
+  { id: "message", name: t116.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -11183,7 +11693,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t112.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t116.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -11197,20 +11707,20 @@ function OperationPage({ names: [id2 = ""] }) {
       {
         of: [
           [text.columns.project, operation.project],
-          [t112.class, operation.class],
-          [t112.priority, operation.priority],
-          [t112.failures, operation.failures],
-          [t112.policy, operation.migrationPolicy],
-          [t112.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t112.asked, a(Time, { at: operation.createdAt })],
-          [t112.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t112.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t116.class, operation.class],
+          [t116.priority, operation.priority],
+          [t116.failures, operation.failures],
+          [t116.policy, operation.migrationPolicy],
+          [t116.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t116.asked, a(Time, { at: operation.createdAt })],
+          [t116.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t116.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t112.parts(latest.size) }),
-      a(Table, { secondary: true, name: t112.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t116.parts(latest.size) }),
+      a(Table, { secondary: true, name: t116.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
@@ -11308,62 +11818,62 @@ function PowerSection() {
 }
 
 // src/pages/settings/nodes.tsx
-var t113 = text2.nodes;
+var t117 = text2.nodes;
 function transferLeader({ name: name2 = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t113.leadTitle(name2),
-        verb: t113.lead,
+        title: t117.leadTitle(name2),
+        verb: t117.lead,
         command: () => novacron("cluster transfer-leader", [name2]),
         run: async () => {
           const { leader } = await post("/v1/cluster:transferLeader", { node: name2 });
-          showNotice(t113.leads(leader ?? name2));
+          showNotice(t117.leads(leader ?? name2));
         },
-        children: a("p", { children: t113.leadEffect })
+        children: a("p", { children: t117.leadEffect })
       }
     )
   );
 }
 function remove4({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t113.removeTitle(name2), verb: t113.remove, danger: true, confirm: name2, command: () => novacron("cluster remove", [name2]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name2}`), children: a("p", { children: t113.removeEffect }) })
+    a(ActionDialog, { title: t117.removeTitle(name2), verb: t117.remove, danger: true, confirm: name2, command: () => novacron("cluster remove", [name2]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name2}`), children: a("p", { children: t117.removeEffect }) })
   );
 }
 var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
-var COLUMNS23 = [
+var COLUMNS24 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t113.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
-  { id: "behind", name: t113.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t117.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
+  { id: "behind", name: t117.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
-  { id: "address", name: t113.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
-  { id: "version", name: t113.version, share: 0.7, wide: true, cell: ({ version }) => version },
+  { id: "address", name: t117.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
+  { id: "version", name: t117.version, share: 0.7, wide: true, cell: ({ version }) => version },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
     cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t113.lead }),
-      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t113.remove })
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t117.lead }),
+      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t117.remove })
     ] })
   }
 ];
 function Nodes() {
   const clusterInfo = useCell(cluster);
-  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t113.undrivenHost(node.name ?? "", host, reason2)));
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t117.undrivenHost(node.name ?? "", host, reason2)));
   return a($, { children: [
-    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t113.tolerance(clusterInfo.losable ?? 0) : t113.leaderless }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t117.tolerance(clusterInfo.losable ?? 0) : t117.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
     (clusterInfo?.nodes ?? []).map(
-      ({ name: name2 = "", far }) => far && a("p", { class: "hint", children: t113.far(name2, far.projects ?? []) }, name2)
+      ({ name: name2 = "", far }) => far && a("p", { class: "hint", children: t117.far(name2, far.projects ?? []) }, name2)
     ),
-    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS23, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
+    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS24, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
-      t113.backup,
+      t117.backup,
       " ",
-      a("a", { href: "/access", children: t113.join })
+      a("a", { href: "/access", children: t117.join })
     ] }),
     a(Command, { line: novacron("cluster backup", [], { out: "novacron.backup" }) }),
     a(PowerSection, {})
@@ -11371,21 +11881,21 @@ function Nodes() {
 }
 
 // src/pages/settings/places.tsx
-var t114 = text2.places;
+var t118 = text2.places;
 var PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 var pathOf2 = (kind, name2) => PATHS[kind] + urlPath`/${name2}`;
 var COUNTRIES = { field: { kind: "area" }, show: (codes) => codes.join(" "), parse: (typed) => words(typed.toUpperCase()) };
 var setTerritory = (territory) => edit({
   kind: "territory",
   object: territory,
-  title: territory ? t114.changeTerritory(territory.name) : t114.newTerritory,
+  title: territory ? t118.changeTerritory(territory.name) : t118.newTerritory,
   adjust: { countries: { codec: COUNTRIES } },
-  children: territory && a("p", { children: t114.territoryEffect })
+  children: territory && a("p", { children: t118.territoryEffect })
 });
-var setLocation = (location2) => edit({ kind: "location", object: location2, title: location2 ? t114.changeLocation(location2.name) : t114.newLocation, adjust: { ms: { format: MILLISECONDS } } });
+var setLocation = (location2) => edit({ kind: "location", object: location2, title: location2 ? t118.changeLocation(location2.name) : t118.newLocation, adjust: { ms: { format: MILLISECONDS } } });
 function remove5(kind, name2) {
   openDialog(
-    a(ActionDialog, { title: t114.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron(`${kind} delete`, [name2]), run: () => change("DELETE", pathOf2(kind, name2)), children: a("p", { children: t114.deleteEffect }) })
+    a(ActionDialog, { title: t118.deleteTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron(`${kind} delete`, [name2]), run: () => change("DELETE", pathOf2(kind, name2)), children: a("p", { children: t118.deleteEffect }) })
   );
 }
 var columns5 = (kind, set3, own2) => [
@@ -11402,11 +11912,11 @@ var columns5 = (kind, set3, own2) => [
   }
 ];
 var clipped = (all = "") => a("span", { title: all, children: all });
-var TERRITORIES = columns5("territory", setTerritory, [{ id: "countries", name: t114.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
+var TERRITORIES = columns5("territory", setTerritory, [{ id: "countries", name: t118.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
 var LOCATIONS = columns5("location", setLocation, [
-  { id: "at", name: t114.at, wide: true, cell: ({ at }) => at },
+  { id: "at", name: t118.at, wide: true, cell: ({ at }) => at },
   { id: "address", name: text2.columns.address, share: 1.2, wide: true, cell: ({ address: address2 }) => address2 },
-  { id: "trips", name: t114.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t114.roundTrip(from, ms, source)).join(", ")) }
+  { id: "trips", name: t118.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t118.roundTrip(from, ms, source)).join(", ")) }
 ]);
 function Places2() {
   const territories = useFetch(PATHS.territory, { kinds: ["territory"] }).value;
@@ -11414,43 +11924,43 @@ function Places2() {
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t114.territories }),
-        a(ActionGroup, { children: a(AdminButton, { label: t114.newTerritory, act: () => setTerritory() }) })
+        a("h2", { children: t118.territories }),
+        a(ActionGroup, { children: a(AdminButton, { label: t118.newTerritory, act: () => setTerritory() }) })
       ] }),
-      a("p", { class: "hint", children: t114.territoriesHint }),
-      a(Table, { secondary: true, name: t114.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name: name2 }) => name2, empty: territories && a("p", { children: t114.noTerritories }) }),
+      a("p", { class: "hint", children: t118.territoriesHint }),
+      a(Table, { secondary: true, name: t118.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name: name2 }) => name2, empty: territories && a("p", { children: t118.noTerritories }) }),
       a(Command, { line: novacron("territory list") })
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t114.locations }),
-        a(ActionGroup, { children: a(AdminButton, { label: t114.newLocation, act: () => setLocation() }) })
+        a("h2", { children: t118.locations }),
+        a(ActionGroup, { children: a(AdminButton, { label: t118.newLocation, act: () => setLocation() }) })
       ] }),
-      a("p", { class: "hint", children: t114.locationsHint }),
-      a(Table, { secondary: true, name: t114.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name: name2 }) => name2, empty: locations && a("p", { children: t114.noLocations }) }),
+      a("p", { class: "hint", children: t118.locationsHint }),
+      a(Table, { secondary: true, name: t118.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name: name2 }) => name2, empty: locations && a("p", { children: t118.noLocations }) }),
       a(Command, { line: novacron("location list") })
     ] })
   ] });
 }
 
 // src/pages/settings/secrets.tsx
-var t115 = text2.secrets;
-var Lost = () => a(ActionDialog, { title: t115.recovery, verb: "", children: a("p", { class: "wrong", children: t115.lost }) });
+var t119 = text2.secrets;
+var Lost = () => a(ActionDialog, { title: t119.recovery, verb: "", children: a("p", { class: "wrong", children: t119.lost }) });
 function create5(key) {
   const first = !key.version;
   openDialog(
     a(
       ActionDialog,
       {
-        title: first ? t115.create : t115.rotate,
-        verb: first ? t115.create : t115.rotate,
+        title: first ? t119.create : t119.rotate,
+        verb: first ? t119.create : t119.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
           if (!created.recoveryKey) return a(Lost, {});
-          return a(Secret, { title: t115.recovery, hint: t115.recoveryHint, secret: created.recoveryKey });
+          return a(Secret, { title: t119.recovery, hint: t119.recoveryHint, secret: created.recoveryKey });
         },
-        children: a("p", { children: first ? t115.createEffect : t115.rotateEffect })
+        children: a("p", { children: first ? t119.createEffect : t119.rotateEffect })
       }
     )
   );
@@ -11460,12 +11970,12 @@ function unlock() {
     a(
       ActionDialog,
       {
-        title: t115.unlock,
-        verb: t115.unlock,
-        fields: [{ name: "recoveryKey", label: t115.recovery, kind: "secret", required: true }],
+        title: t119.unlock,
+        verb: t119.unlock,
+        fields: [{ name: "recoveryKey", label: t119.recovery, kind: "secret", required: true }],
         command: () => novacron("secret unlock"),
         run: ({ recoveryKey }) => change("POST", "/v1/data-key:unlock", { recoveryKey }),
-        children: a("p", { children: t115.unlockEffect })
+        children: a("p", { children: t119.unlockEffect })
       }
     )
   );
@@ -11479,30 +11989,30 @@ function KeySection() {
   if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
   if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
-    a("p", { class: "hint", children: t115.what }),
+    a("p", { class: "hint", children: t119.what }),
     a(
       Facts,
       {
         of: [
           [text2.columns.state, a(State, { state: key.status })],
-          [t115.version, key.version],
-          [t115.count, key.secrets],
+          [t119.version, key.version],
+          [t119.count, key.secrets],
           [text2.columns.created, a(Time, { at: key.createdAt })]
         ]
       }
     ),
     a("div", { class: "actions below", children: [
-      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t115.unlock }),
-      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t115.rotate : t115.create })
+      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t119.unlock }),
+      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t119.rotate : t119.create })
     ] }),
     a(Command, { line: novacron("secret status") })
   ] });
 }
 
 // src/pages/settings/page.tsx
-var t116 = text2.settings;
+var t120 = text2.settings;
 var TABS2 = { settings: SettingList, nodes: Nodes, secrets: Secrets, places: Places2 };
-var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t116.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
+var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t120.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
 function Settings({ names: [part = "settings"] }) {
   const current = part in TABS2 ? part : "settings";
   const View2 = TABS2[current];
@@ -11515,7 +12025,7 @@ function Settings({ names: [part = "settings"] }) {
 var PLAIN = { field: { kind: "number" }, show: count, input: String, parse: Number };
 var DURATION2 = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
 var SIZE2 = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
-var PERCENT = { field: { format: [/^\d+ ?%?$/, t116.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+var PERCENT = { field: { format: [/^\d+ ?%?$/, t120.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
 var SWITCH2 = { ...PLAIN, field: { kind: "select", options: [["1", text2.merge.on], ["0", text2.merge.off]] }, show: (value) => value ? text2.merge.on : text2.merge.off };
 var MODES = ["off", "advise", "apply"];
 var MODE = { ...PLAIN, field: { kind: "select", options: MODES.map((mode, value) => [String(value), mode]) }, show: (value) => MODES[value] ?? "" };
@@ -11531,7 +12041,7 @@ function set(setting) {
   const unit = unitOf2(setting);
   const shown2 = (value2 = "0") => unit.input(Number(value2));
   const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
-  const hint = unit.field.options ? t116.usual(readable({ ...setting, value: defaultValue })) : t116.bounds(shown2(min), shown2(max), shown2(defaultValue));
+  const hint = unit.field.options ? t120.usual(readable({ ...setting, value: defaultValue })) : t120.bounds(shown2(min), shown2(max), shown2(defaultValue));
   openDialog(
     a(
       ActionDialog,
@@ -11539,7 +12049,7 @@ function set(setting) {
         title: name2,
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "value", label: t116.value, ...unit.field, value: shown2(value), hint }],
+        fields: [{ name: "value", label: t120.value, ...unit.field, value: shown2(value), hint }],
         command: ({ value: value2 }) => sent(value2) ? novacron("setting set", [name2, sent(value2)]) : novacron("setting reset", [name2]),
         run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name2}`, sent(value2) ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
@@ -11547,10 +12057,10 @@ function set(setting) {
     )
   );
 }
-var COLUMNS24 = [
+var COLUMNS25 = [
   { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "value", name: t116.value, number: true, share: 0.9, cell: (row) => changed(row) ? a("b", { title: t116.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
-  { id: "meaning", name: t116.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", children: meaning }) },
+  { id: "value", name: t120.value, number: true, share: 0.9, cell: (row) => changed(row) ? a("b", { title: t120.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
+  { id: "meaning", name: t120.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -11564,30 +12074,30 @@ function SettingList() {
   const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t116.filter }),
+      a(Filter, { label: t120.filter }),
       rows.length === value?.settings?.length && a(Command, { line: novacron("setting list") })
     ] }),
-    a(Table, { wraps: true, name: text2.pages.settings ?? "", columns: COLUMNS24, rows, id: ({ name: name2 = "" }) => name2, empty: value && a("p", { children: text2.vms.none }) })
+    a(Table, { wraps: true, name: text2.pages.settings ?? "", columns: COLUMNS25, rows, id: ({ name: name2 = "" }) => name2, empty: value && a("p", { children: text2.vms.none }) })
   ] });
 }
 
 // src/pages/policies/page.tsx
-var t117 = text2.policies;
-var set2 = (policy) => edit({ kind: "migration-policy", object: policy, title: policy ? t117.change(policy.name ?? "") : t117.add });
+var t121 = text2.policies;
+var set2 = (policy) => edit({ kind: "migration-policy", object: policy, title: policy ? t121.change(policy.name ?? "") : t121.add });
 function remove6({ name: name2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t117.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("migration-policy delete", [name2]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name2}`), children: a("p", { children: t117.deleteEffect }) })
+    a(ActionDialog, { title: t121.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("migration-policy delete", [name2]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name2}`), children: a("p", { children: t121.deleteEffect }) })
   );
 }
-var COLUMNS25 = [
+var COLUMNS26 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "applies", name: t117.applies, share: 1.8, cell: ({ project: project2, labels }) => a($, { children: [
-    project2 || t117.all,
+  { id: "applies", name: t121.applies, share: 1.8, cell: ({ project: project2, labels }) => a($, { children: [
+    project2 || t121.all,
     " ",
     a(Labels, { labels })
   ] }) },
-  { id: "bandwidth", name: t117.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t117.unlimited },
-  { id: "downtime", name: t117.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
+  { id: "bandwidth", name: t121.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t121.unlimited },
+  { id: "downtime", name: t121.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -11604,23 +12114,23 @@ function Policies3() {
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t117.add }),
-        children: t117.what
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t121.add }),
+        children: t121.what
       }
     ),
     a(SettingsTabs, { current: "policies" }),
-    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS25, rows: value?.migrationPolicies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: value && a("p", { children: t117.none }) }),
+    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS26, rows: value?.migrationPolicies ?? [], id: ({ name: name2 = "" }) => name2, order: "name", empty: value && a("p", { children: t121.none }) }),
     a(Command, { line: novacron("migration-policy list") })
   ] });
 }
 
 // src/act/pool.tsx
-var t118 = text2.pools;
-var createPool = () => edit({ kind: "pool", title: t118.add, verb: t118.create, children: a("p", { children: `${t118.addEffect} ${t118.hostsEffect}` }) });
-var changePool = (pool) => edit({ kind: "pool", object: pool, title: t118.change(pool.name), children: a("p", { children: t118.hostsEffect }) });
+var t122 = text2.pools;
+var createPool = () => edit({ kind: "pool", title: t122.add, verb: t122.create, children: a("p", { children: `${t122.addEffect} ${t122.hostsEffect}` }) });
+var changePool = (pool) => edit({ kind: "pool", object: pool, title: t122.change(pool.name), children: a("p", { children: t122.hostsEffect }) });
 function deletePool2({ id: id2, name: name2 }) {
   openDialog(
-    a(ActionDialog, { title: t118.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("pool delete", [name2]), run: () => change("DELETE", urlPath`/v1/pools/${id2}`), children: a("p", { children: t118.deleteEffect }) })
+    a(ActionDialog, { title: t122.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("pool delete", [name2]), run: () => change("DELETE", urlPath`/v1/pools/${id2}`), children: a("p", { children: t122.deleteEffect }) })
   );
 }
 
@@ -11628,17 +12138,17 @@ function deletePool2({ id: id2, name: name2 }) {
 var StorageTabs = ({ current }) => session.get()?.project ? null : a(Tabs, { label: text.pages.storage ?? "", base: "/volumes", current, tabs: ["volumes", "pools"].map((id2) => [id2, text.pages[id2] ?? "", `/${id2}`]) });
 
 // src/pages/pools/page.tsx
-var t119 = text2.pools;
+var t123 = text2.pools;
 var used = ({ sizeMib = "0", freeMib }) => freeMib === void 0 || !Number(sizeMib) ? void 0 : 1 - Number(freeMib) / Number(sizeMib);
 var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) : a("span", { class: "full-of", children: [
   a(Bar, { share: share3 }),
   a("span", { children: percent(share3, 1) })
 ] });
-var Name = ({ pool: { name: name2, location: location2, missingOn, silentFor } }) => a($, { children: [
+var Name2 = ({ pool: { name: name2, location: location2, missingOn, silentFor } }) => a($, { children: [
   name2,
-  a("small", { children: location2 || t119.configured }),
-  missingOn && a("small", { class: "doubtful", children: t119.missing(missingOn) }),
-  silentFor && a("small", { class: "doubtful", children: t119.silent(silentFor) })
+  a("small", { children: location2 || t123.configured }),
+  missingOn && a("small", { class: "doubtful", children: t123.missing(missingOn) }),
+  silentFor && a("small", { class: "doubtful", children: t123.silent(silentFor) })
 ] });
 var ACTIONS2 = {
   id: "actions",
@@ -11650,21 +12160,21 @@ var ACTIONS2 = {
   ] })
 };
 var columns6 = (guests) => [
-  { id: "name", name: text2.columns.name, share: 2.2, sortKey: ({ name: name2 }) => name2, cell: (pool) => a(Name, { pool }) },
-  { id: "kind", name: t119.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "" }) => t119.kinds[kind] ?? kind },
-  { id: "used", name: t119.used, share: 1.3, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t119.free, number: true, wide: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t119.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t119.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t119.allocatedHint, children: mib(bookedMib) }) },
+  { id: "name", name: text2.columns.name, share: 2.2, sortKey: ({ name: name2 }) => name2, cell: (pool) => a(Name2, { pool }) },
+  { id: "kind", name: t123.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "" }) => t123.kinds[kind] ?? kind },
+  { id: "used", name: t123.used, share: 1.3, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t123.free, number: true, wide: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t123.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t123.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t123.allocatedHint, children: mib(bookedMib) }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, wide: true, share: 0.6, sortKey: ({ name: name2 }) => guests.get(name2) ?? 0, cell: ({ name: name2 }) => guests.get(name2) ?? 0 },
   {
     id: "hosts",
-    name: t119.reached,
+    name: t123.reached,
     share: 2.4,
     wide: true,
     sortKey: ({ hosts: hosts3 = [] }) => hosts3.length,
     cell: ({ hosts: hosts3 = [] }) => a("span", { class: "reason", title: hosts3.join(", "), children: [
-      t119.hosts(hosts3.length),
+      t123.hosts(hosts3.length),
       " ",
       hosts3.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
@@ -11685,25 +12195,25 @@ function Pools2() {
       Heading,
       {
         title: text2.pages.pools ?? "",
-        actions: isAdmin2 && a("button", { type: "button", class: "main", "data-key": "c", onClick: createPool, children: t119.add }),
-        children: t119.what
+        actions: isAdmin2 && a("button", { type: "button", class: "main", "data-key": "c", onClick: createPool, children: t123.add }),
+        children: t123.what
       }
     ),
     a(StorageTabs, { current: "pools" }),
-    a("div", { class: "annotated", children: a(Table, { secondary: true, wraps: true, name: text2.pages.pools ?? "", columns: [...columns6(guests), ...isAdmin2 ? [ACTIONS2] : []], rows: pools, id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t119.none }) }) }),
-    pools.some(({ missingOn }) => missingOn) && a("p", { class: "hint", children: t119.missingHint }),
+    a("div", { class: "annotated", children: a(Table, { secondary: true, wraps: true, name: text2.pages.pools ?? "", columns: [...columns6(guests), ...isAdmin2 ? [ACTIONS2] : []], rows: pools, id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t123.none }) }) }),
+    pools.some(({ missingOn }) => missingOn) && a("p", { class: "hint", children: t123.missingHint }),
     a(Command, { line: novacron("pool list") })
   ] });
 }
 
 // src/pages/projects/limits.tsx
-var t120 = text2.projects;
+var t124 = text2.projects;
 var rentOffers = (providers2) => ({
   fields: (offers2) => providers2.flatMap((provider) => {
     const offer2 = offers2?.find((offer3) => offer3.provider === provider);
     return [
-      { name: `vm ${provider}`, label: t120.rentVm(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.vmPriceMaxMicrosPerHour ?? "0") : "" },
-      { name: `all ${provider}`, label: t120.rentAll(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.priceMaxMicrosPerHour ?? "0") : "" }
+      { name: `vm ${provider}`, label: t124.rentVm(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.vmPriceMaxMicrosPerHour ?? "0") : "" },
+      { name: `all ${provider}`, label: t124.rentAll(provider), ...moneyField(), value: offer2 ? moneyInput(offer2.priceMaxMicrosPerHour ?? "0") : "" }
     ];
   }),
   read(values, before) {
@@ -11722,49 +12232,49 @@ function Limits({ project: project2 }) {
   if (!value && error === void 0) return null;
   const offered = project2.offers?.providers?.map(({ provider = "" }) => provider) ?? [];
   const providers2 = [.../* @__PURE__ */ new Set([...(value?.providers ?? []).map(({ name: name2 = "" }) => name2), ...offered])];
-  return a(EditDialog, { kind: "project", object: project2, title: t120.limitsTitle(project2.name), only: isLimit, adjust: { "offers.providers": { control: rentOffers(providers2) } }, children: a("p", { children: t120.emptyHint }) });
+  return a(EditDialog, { kind: "project", object: project2, title: t124.limitsTitle(project2.name), only: isLimit, adjust: { "offers.providers": { control: rentOffers(providers2) } }, children: a("p", { children: t124.emptyHint }) });
 }
 var changeLimits = (project2) => openDialog(a(Limits, { project: project2 }));
 
 // src/pages/projects/locks.tsx
-var t121 = text2.locks;
+var t125 = text2.locks;
 function release({ name: name2 = "", project: project2, fence, owner = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t121.releaseTitle(name2),
-        verb: t121.release,
+        title: t125.releaseTitle(name2),
+        verb: t125.release,
         danger: true,
         command: () => novacron("lock release", [name2, fence], { project: inProject(project2) }),
         run: () => change("POST", urlPath`/v1/projects/${project2}/locks/${name2}` + ":release", { fence }),
-        children: a("p", { children: t121.releaseEffect(owner) })
+        children: a("p", { children: t125.releaseEffect(owner) })
       }
     )
   );
 }
-var COLUMNS26 = [
+var COLUMNS27 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
-  { id: "owner", name: t121.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t121.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
-  { id: "waiters", name: t121.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
+  { id: "owner", name: t125.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t125.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
+  { id: "waiters", name: t125.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t121.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t125.release })
   }
 ];
 function Locks({ project: project2 }) {
   const locks = useFetch(urlPath`/v1/projects/${project2}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
-    a("h2", { children: t121.title }),
-    a(Table, { secondary: true, name: t121.title, columns: COLUMNS26, rows: locks, id: ({ name: name2 = "" }) => name2, order: "name" })
+    a("h2", { children: t125.title }),
+    a(Table, { secondary: true, name: t125.title, columns: COLUMNS27, rows: locks, id: ({ name: name2 = "" }) => name2, order: "name" })
   ] });
 }
 
 // src/pages/projects/detail.tsx
-var t122 = text2.projects;
+var t126 = text2.projects;
 var KINDS4 = [
   ["vms", text2.pages.vms ?? "", count],
   ["vcpus", text2.columns.cpus, count],
@@ -11778,42 +12288,42 @@ function remove7(name2) {
     navigate("/projects");
   };
   openDialog(
-    a(ActionDialog, { title: t122.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("project delete", [name2]), run, children: a("p", { children: t122.deleteEffect }) })
+    a(ActionDialog, { title: t126.delete(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("project delete", [name2]), run, children: a("p", { children: t126.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name2 = ""] }) {
   const { value: project2, error } = useFetch(urlPath`/v1/projects/${name2}`, { kinds: ["project", "vm"], pollMs: 6e4, showsError: true });
   const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project2) return a(Heading, { title: name2, within, children: placeholderText(error, t122.missing) });
+  if (!project2) return a(Heading, { title: name2, within, children: placeholderText(error, t126.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project2;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name2);
   const actions2 = hasRole("admin", "cluster") && a($, { children: [
-    a("button", { type: "button", onClick: () => changeLimits(project2), children: t122.limits }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(project2.vms), title: project2.vms ? t122.notEmpty : void 0, onClick: () => remove7(name2), children: text2.form.delete })
+    a("button", { type: "button", onClick: () => changeLimits(project2), children: t126.limits }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(project2.vms), title: project2.vms ? t126.notEmpty : void 0, onClick: () => remove7(name2), children: text2.form.delete })
   ] });
   return a($, { children: [
     a(Heading, { title: name2, within, actions: actions2, children: a("a", { href: `/vms?q=${encodeURIComponent(`project:${name2}`)}`, children: text2.hosts.vms(project2.vms ?? 0) }) }),
     a(Notes, { notes: project2.description, edit: hasRole("admin", "cluster") ? () => editProjectNotes(project2) : void 0 }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t122.uses }),
-        KINDS4.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t122.noLimit(format2(usage[field])) }, field))
+        a("h2", { children: t126.uses }),
+        KINDS4.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t126.noLimit(format2(usage[field])) }, field))
       ] }),
       a("section", { children: [
-        a("h2", { children: t122.offers }),
-        a("p", { class: "hint", children: t122.offersHint }),
+        a("h2", { children: t126.offers }),
+        a("p", { class: "hint", children: t126.offersHint }),
         a(
           Facts,
           {
             of: [
-              [t122.isolated, project2.isolated && text2.vm.yes],
-              [t122.requiresEncryption, project2.requiresEncryption && text2.vm.yes],
-              [t122.diskLimits, diskRates(project2.diskLimits)],
-              [t122.bridges, offers2.bridges?.join(", ")],
+              [t126.isolated, project2.isolated && text2.vm.yes],
+              [t126.requiresEncryption, project2.requiresEncryption && text2.vm.yes],
+              [t126.diskLimits, diskRates(project2.diskLimits)],
+              [t126.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
-              [t122.hostLabels, offers2.hostLabels?.join(", ")],
-              [text2.pages.providers ?? "", offers2.providers?.map((offer2) => t122.rent(offer2.provider ?? "", perHour(offer2.priceMaxMicrosPerHour))).join(", ")]
+              [t126.hostLabels, offers2.hostLabels?.join(", ")],
+              [text2.pages.providers ?? "", offers2.providers?.map((offer2) => t126.rent(offer2.provider ?? "", perHour(offer2.priceMaxMicrosPerHour))).join(", ")]
             ]
           }
         )
@@ -11835,16 +12345,16 @@ function ProjectPage({ names: [name2 = ""] }) {
 }
 
 // src/pages/projects/page.tsx
-var t123 = text2.projects;
+var t127 = text2.projects;
 var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
-var COLUMNS27 = [
+var COLUMNS28 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2, description }) => a("a", { href: urlPath`/projects/${name2}`, title: firstLine(description), children: name2 }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
   { id: "cpus", name: text2.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
   { id: "memory", name: text2.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
   { id: "disk", name: text2.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
 ];
-var create6 = () => edit({ kind: "project", title: t123.add, verb: t123.add, children: a("p", { children: t123.what }) });
+var create6 = () => edit({ kind: "project", title: t127.add, verb: t127.add, children: a("p", { children: t127.what }) });
 function Projects() {
   const { value } = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
   return a($, { children: [
@@ -11852,31 +12362,31 @@ function Projects() {
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create6, children: t123.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create6, children: t127.add })
       }
     ),
-    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS27, rows: value?.projects ?? [], id: ({ name: name2 = "" }) => name2, order: "name" }),
+    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS28, rows: value?.projects ?? [], id: ({ name: name2 = "" }) => name2, order: "name" }),
     a(Command, { line: novacron("project list") })
   ] });
 }
 
 // src/act/provider.tsx
-var t124 = text2.providers;
+var t128 = text2.providers;
 var path13 = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
 var dollars = (micros2 = "0") => String(Number(micros2) / 1e6);
 var FIELDS4 = { proxyPassword: { kind: "secret" } };
-var addProvider = () => edit({ kind: "provider", title: t124.add, verb: t124.add, adjust: FIELDS4, children: a("p", { children: t124.addEffect }) });
-var changeProvider = (provider) => edit({ kind: "provider", object: provider, title: t124.changeTitle(provider.name ?? ""), adjust: { ...FIELDS4, regions: { hint: t124.changeRegionsHint } }, children: a("p", { children: t124.changeEffect }) });
+var addProvider = () => edit({ kind: "provider", title: t128.add, verb: t128.add, adjust: FIELDS4, children: a("p", { children: t128.addEffect }) });
+var changeProvider = (provider) => edit({ kind: "provider", object: provider, title: t128.changeTitle(provider.name ?? ""), adjust: { ...FIELDS4, regions: { hint: t128.changeRegionsHint } }, children: a("p", { children: t128.changeEffect }) });
 function adjustPrices(provider) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t124.adjustTitle(provider.name ?? ""),
+        title: t128.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "percent", label: t124.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t124.percentHint }],
+        fields: [{ name: "percent", label: t128.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t128.percentHint }],
         command: ({ percent: percent3 }) => novacron("price adjust", [provider.name], { percent: percent3 }),
         run: ({ percent: percent3 }) => change("POST", `${path13(provider)}:adjustPrices`, { percent: Number(percent3) })
       }
@@ -11888,19 +12398,19 @@ function setCurrency({ code, dollarMicros }) {
     a(
       ActionDialog,
       {
-        title: t124.currency,
+        title: t128.currency,
         edits: true,
         verb: text2.form.save,
         fields: [
-          { name: "code", label: t124.code, required: true, value: code, hint: t124.codeHint },
-          { name: "dollar", label: t124.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t124.dollarHint, path: "dollarMicros" }
+          { name: "code", label: t128.code, required: true, value: code, hint: t128.codeHint },
+          { name: "dollar", label: t128.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t128.dollarHint, path: "dollarMicros" }
         ],
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros(dollar) });
           setPriceCurrency(code2.toUpperCase());
         },
-        children: a("p", { children: t124.currencyEffect })
+        children: a("p", { children: t128.currencyEffect })
       }
     )
   );
@@ -11910,24 +12420,24 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
     a(
       ActionDialog,
       {
-        title: t124.priceTitle(machine),
+        title: t128.priceTitle(machine),
         verb: text2.form.save,
         edits: true,
-        fields: [{ name: "price", label: t124.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t124.priceHint, path: "priceMicrosPerHour" }],
+        fields: [{ name: "price", label: t128.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t128.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price }) => novacron("price set", [`${provider}/${region}/${machine}`, price ? `${price}/h` : "none"]),
         run: ({ price }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros(price) })
       }
     )
   );
 }
-var choices = (names) => [...new Set(names)].map((name2) => [name2, name2]);
-var regionsOf = ({ zones = [] }) => choices(zones.map(({ region = "" }) => region));
+var choices2 = (names) => [...new Set(names)].map((name2) => [name2, name2]);
+var regionsOf = ({ zones = [] }) => choices2(zones.map(({ region = "" }) => region));
 function mapImage(provider, mapped) {
   const name2 = provider.name ?? "";
   edit({
     kind: "mapped-image",
     object: mapped && { ...mapped, provider: name2 },
-    title: mapped ? t124.remapTitle(mapped.image ?? "", mapped.region ?? "") : t124.mapTitle(name2),
+    title: mapped ? t128.remapTitle(mapped.image ?? "", mapped.region ?? "") : t128.mapTitle(name2),
     adjust: { provider: { options: [[name2, name2]] }, region: { options: regionsOf(provider) } }
   });
 }
@@ -11936,12 +12446,12 @@ function unmapImage(provider, { image = "", region = "" }) {
     a(
       ActionDialog,
       {
-        title: t124.unmapTitle(image, region),
+        title: t128.unmapTitle(image, region),
         verb: text2.prices.remove,
         danger: true,
         command: () => novacron("provider map-image", [provider.name, image], { region, id: "none" }),
         run: () => change("POST", `${path13(provider)}:mapImage`, { image, region }),
-        children: a("p", { children: t124.unmapEffect })
+        children: a("p", { children: t128.unmapEffect })
       }
     )
   );
@@ -11949,7 +12459,7 @@ function unmapImage(provider, { image = "", region = "" }) {
 function UploadImage({ provider }) {
   const name2 = provider.name ?? "";
   const words2 = text2.imageUpload;
-  const images = useFetch("/v1/images?page.pageSize=1000").value?.images?.filter(({ files }) => files) ?? [];
+  const images = useFetch("/v1/images?page.pageSize=1000").value?.images?.filter(({ files: files2 }) => files2) ?? [];
   const regions = regionsOf(provider);
   const options = images.map(({ id: id2 = "", name: name3, project: project2 }) => [id2, project2 ? `${project2}/${name3}` : name3]);
   const run = async ({ image, region }) => {
@@ -11964,7 +12474,7 @@ function UploadImage({ provider }) {
       verb: text2.images.upload,
       fields: [
         { name: "image", label: text2.columns.image, kind: "select", required: true, options, value: options[0]?.[0] },
-        { name: "region", label: t124.region, kind: "select", required: true, options: regions, value: regions[0]?.[0] }
+        { name: "region", label: t128.region, kind: "select", required: true, options: regions, value: regions[0]?.[0] }
       ],
       command: ({ image, region }) => novacron("provider upload-image", [name2, image], { region }),
       run,
@@ -11976,89 +12486,91 @@ var uploadImage = (provider) => openDialog(a(UploadImage, { provider }));
 function confirmProvider(provider) {
   const name2 = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t124.confirmTitle(name2), verb: t124.confirm, danger: true, confirm: name2, command: () => novacron("provider confirm", [name2]), run: () => change("POST", `${path13(provider)}:confirm`), children: a("p", { children: t124.confirmEffect }) })
+    a(ActionDialog, { title: t128.confirmTitle(name2), verb: t128.confirm, danger: true, confirm: name2, command: () => novacron("provider confirm", [name2]), run: () => change("POST", `${path13(provider)}:confirm`), children: a("p", { children: t128.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name2 = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path13(provider));
-    showNotice(t124.removed(name2));
+    showNotice(t128.removed(name2));
     navigate("/providers");
   };
   openDialog(
-    a(ActionDialog, { title: t124.removeTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("provider delete", [name2]), run, children: a("p", { children: t124.removeEffect }) })
+    a(ActionDialog, { title: t128.removeTitle(name2), verb: text2.form.delete, danger: true, confirm: name2, command: () => novacron("provider delete", [name2]), run, children: a("p", { children: t128.removeEffect }) })
   );
 }
 
 // src/pages/providers/detail.tsx
-var t125 = text2.providers;
+var t129 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t125.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t125.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t129.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t129.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "types", name: t125.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
-  { id: "priced", name: t125.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
+  { id: "types", name: t129.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
+  { id: "priced", name: t129.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t125.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t129.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
-    a("small", { children: [arm && "ARM", shared && t125.shared].filter(Boolean).join(", ") })
+    a("small", { children: [arm && "ARM", shared && t129.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t125.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "region", name: t129.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
   { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t125.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t125.unknown },
-  { id: "month", name: t125.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
+  { id: "cost", name: t129.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t129.unknown },
+  { id: "month", name: t129.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer2) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer2), children: t125.setPrice })
+    cell: (offer2) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer2), children: t129.setPrice })
   }
 ];
 function ProviderPage({ names: [name2 = ""] }) {
   const { value: provider, error } = useFetch(urlPath`/v1/providers/${name2}`, { kinds: ["provider", "region", "vm"], pollMs: 6e4, showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name2, within, children: placeholderText(error, t125.missing) });
-  const cost2 = Number(provider.priceMicrosPerHour ?? 0);
+  if (!provider) return a(Heading, { title: name2, within, children: placeholderText(error, t129.missing) });
+  const cost2 = Number(provider.costMicrosPerHour ?? 0);
+  const price = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasRole("admin", "cluster") && a(Actions8, { provider }), children: [
       a(State, { state: provider.status }),
-      a("span", { children: t125.total(perHour(cost2), perMonth(cost2)) })
+      a("span", { children: t129.total(perHour(cost2), perMonth(cost2)) })
     ] }),
     provider.message && a("p", { class: "message", children: provider.message }),
     a("div", { class: "two", children: [
       a("div", { children: [
         a("section", { children: [
-          a("h2", { children: t125.limits }),
-          a(Meter, { label: t125.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
-          a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
+          a("h2", { children: t129.limits }),
+          a(Meter, { label: t129.machinePrices, part: price, whole: limit, caption: text2.overview.of(perHour(price), perHour(limit)) }),
+          a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) }),
+          a("p", { class: "hint", children: t129.limitHint })
         ] }),
         a(BudgetSection, { budget: provider.budget })
       ] }),
       a("section", { children: [
-        a("h2", { children: t125.account }),
+        a("h2", { children: t129.account }),
         a(
           Facts,
           {
             of: [
-              [t125.kind, provider.kind],
+              [t129.kind, provider.kind],
               [text2.columns.name, provider.account],
-              [t125.machines, count(provider.machines)],
-              [t125.foreign, provider.foreign],
-              [t125.endpoint, provider.endpoint],
-              [t125.percent, provider.pricePercent && `${provider.pricePercent} %`],
-              [t125.entered, a(Time, { at: provider.credentialsAt })]
+              [t129.machines, count(provider.machines)],
+              [t129.foreign, provider.foreign],
+              [t129.endpoint, provider.endpoint],
+              [t129.percent, provider.pricePercent && `${provider.pricePercent} %`],
+              [t129.entered, a(Time, { at: provider.credentialsAt })]
             ]
           }
         )
       ] })
     ] }),
     a("section", { children: [
-      a("h2", { children: t125.zones }),
-      a(Table, { secondary: true, name: t125.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a("h2", { children: t129.zones }),
+      a(Table, { secondary: true, name: t129.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Images2, { provider }),
     a(Offers, { name: name2 }),
@@ -12067,16 +12579,16 @@ function ProviderPage({ names: [name2 = ""] }) {
 }
 function Actions8({ provider }) {
   return a($, { children: [
-    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t125.confirm }),
-    a("button", { type: "button", onClick: () => changeProvider(provider), children: t125.change }),
-    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t125.adjust }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t125.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
+    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t129.confirm }),
+    a("button", { type: "button", onClick: () => changeProvider(provider), children: t129.change }),
+    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t129.adjust }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t129.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
   ] });
 }
 var imageColumns = (provider) => [
   { id: "image", name: text2.columns.image, sortKey: ({ image = "" }) => image, cell: ({ image }) => image },
-  { id: "region", name: t125.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
-  { id: "called", name: t125.called, share: 2, wide: true, cell: ({ called }) => called },
+  { id: "region", name: t129.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "called", name: t129.called, share: 2, wide: true, cell: ({ called }) => called },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -12090,48 +12602,48 @@ var Images2 = ({ provider }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: text2.pages.images }),
     a(ActionGroup, { children: [
-      a(AdminButton, { label: t125.map, act: () => mapImage(provider) }),
+      a(AdminButton, { label: t129.map, act: () => mapImage(provider) }),
       a(AdminButton, { label: text2.imageUpload.verb, act: () => uploadImage(provider) })
     ] })
   ] }),
-  a(Table, { secondary: true, name: text2.pages.images ?? "", columns: imageColumns(provider), rows: provider.images ?? [], id: ({ image, region }) => `${region}/${image}`, order: "image", empty: a("p", { children: t125.noImages }) })
+  a(Table, { secondary: true, name: text2.pages.images ?? "", columns: imageColumns(provider), rows: provider.images ?? [], id: ({ image, region }) => `${region}/${image}`, order: "image", empty: a("p", { children: t129.noImages }) })
 ] });
 function Offers({ name: name2 }) {
   const [vcpus, setVcpus] = s("2");
   const [gib, setGib] = s("4");
-  const query = `vcpus=${Math.floor(Number(vcpus)) || 0}&memoryMib=${Math.round(Number(gib) * 1024) || 0}`;
+  const query2 = `vcpus=${Math.floor(Number(vcpus)) || 0}&memoryMib=${Math.round(Number(gib) * 1024) || 0}`;
   const columns7 = A(() => offers(name2), [name2]);
-  const { value } = useFetch(`${urlPath`/v1/providers/${name2}/offers`}?${query}`, { kinds: ["provider", "region"] });
+  const { value } = useFetch(`${urlPath`/v1/providers/${name2}/offers`}?${query2}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t125.offers }),
+      a("h2", { children: t129.offers }),
       a("label", { children: [
         text2.columns.cpus,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: vcpus, onInput: (event) => setVcpus(event.currentTarget.value) })
       ] }),
       a("label", { children: [
-        t125.gib,
+        t129.gib,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { secondary: true, name: t125.offers, columns: columns7, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t125.noOffers }) })
+    a(Table, { secondary: true, name: t129.offers, columns: columns7, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t129.noOffers }) })
   ] });
 }
 
 // src/pages/providers/page.tsx
-var t126 = text2.providers;
-var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
-var COLUMNS28 = [
+var t130 = text2.providers;
+var cost = ({ costMicrosPerHour = "0" }) => Number(costMicrosPerHour);
+var COLUMNS29 = [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => a("a", { href: urlPath`/providers/${name2}`, children: name2 }) },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "kind", name: t126.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t126.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "kind", name: t130.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t130.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
   { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t126.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
-  { id: "month", name: t126.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t126.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
+  { id: "cost", name: t130.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
+  { id: "month", name: t130.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
+  { id: "most", name: t130.priceOfLimit, number: true, wide: true, share: 1.8, cell: ({ priceMicrosPerHour, priceMaxMicrosPerHour }) => text2.overview.of(perHour(priceMicrosPerHour), perHour(priceMaxMicrosPerHour)) }
 ];
 function Providers() {
   const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
@@ -12146,35 +12658,35 @@ function Providers() {
         title: text2.pages.providers ?? "",
         actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
-            t126.currency,
+            t130.currency,
             ": ",
             currency.code
           ] }),
-          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t126.add })
+          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t130.add })
         ] }),
-        children: rows.length > 0 && t126.total(perHour(total2), perMonth(total2))
+        children: rows.length > 0 && t130.total(perHour(total2), perMonth(total2))
       }
     ),
     key && key.status !== "ready" && a("p", { class: "message", children: [
-      t126.key[key.status ?? ""],
+      t130.key[key.status ?? ""],
       " ",
-      a("a", { href: "/settings/secrets", children: t126.keyLink })
+      a("a", { href: "/settings/secrets", children: t130.keyLink })
     ] }),
-    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS28, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t126.none }) }),
+    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS29, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t130.none }) }),
     a(Command, { line: novacron("provider list") })
   ] });
 }
 
 // src/act/standby.tsx
-var t127 = text2.recovery;
+var t131 = text2.recovery;
 var path14 = (project2) => urlPath`/v1/projects/${project2}/standby`;
 function setStandby(standby) {
   edit({
     kind: "standby",
     object: standby,
-    title: standby ? t127.changeTitle(standby.project ?? "") : t127.add,
+    title: standby ? t131.changeTitle(standby.project ?? "") : t131.add,
     adjust: { to: { suggestions: [] }, leaseSeconds: { when: ({ witness }) => Boolean(witness?.trim()) } },
-    children: a("p", { children: t127.setEffect })
+    children: a("p", { children: t131.setEffect })
   });
 }
 function confirmStandby({ project: project2 = "", outbound }) {
@@ -12186,32 +12698,32 @@ function confirmStandby({ project: project2 = "", outbound }) {
 }
 function rehearse({ project: project2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t127.rehearseTitle(project2), verb: t127.rehearse, command: () => novacron("standby rehearse", [project2]), run: () => change("POST", `${path14(project2)}:rehearse`), children: a("p", { children: t127.rehearseEffect }) })
+    a(ActionDialog, { title: t131.rehearseTitle(project2), verb: t131.rehearse, command: () => novacron("standby rehearse", [project2]), run: () => change("POST", `${path14(project2)}:rehearse`), children: a("p", { children: t131.rehearseEffect }) })
   );
 }
 function switchOver({ project: project2 = "", outbound }) {
   const site = outbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: `${t127.switchOver(site)}?`, verb: t127.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project2]), run: () => change("POST", `${path14(project2)}:switchOver`), children: a("p", { children: t127.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
+    a(ActionDialog, { title: `${t131.switchOver(site)}?`, verb: t131.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project2]), run: () => change("POST", `${path14(project2)}:switchOver`), children: a("p", { children: t131.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
   );
 }
 function failOver({ project: project2 = "", inbound }, loss) {
   const site = inbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: t127.failOverTitle(site), verb: t127.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project2], { "source-is-off": true }), run: () => change("POST", `${path14(project2)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t127.failOverEffect(site, loss) }) })
+    a(ActionDialog, { title: t131.failOverTitle(site), verb: t131.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project2], { "source-is-off": true }), run: () => change("POST", `${path14(project2)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t131.failOverEffect(site, loss) }) })
   );
 }
 function cancelRun({ project: project2 = "" }) {
-  openDialog(a(ActionDialog, { title: t127.cancelTitle(project2), verb: t127.cancel, dismiss: t127.dismiss, command: () => novacron("standby cancel", [project2]), run: () => change("POST", `${path14(project2)}:cancel`) }));
+  openDialog(a(ActionDialog, { title: t131.cancelTitle(project2), verb: t131.cancel, dismiss: t131.dismiss, command: () => novacron("standby cancel", [project2]), run: () => change("POST", `${path14(project2)}:cancel`) }));
 }
 function deleteStandby({ project: project2 = "" }) {
   openDialog(
-    a(ActionDialog, { title: t127.deleteTitle(project2), verb: text2.form.delete, danger: true, confirm: project2, command: () => novacron("standby delete", [project2]), run: () => change("DELETE", path14(project2)), children: a("p", { children: t127.deleteEffect }) })
+    a(ActionDialog, { title: t131.deleteTitle(project2), verb: text2.form.delete, danger: true, confirm: project2, command: () => novacron("standby delete", [project2]), run: () => change("DELETE", path14(project2)), children: a("p", { children: t131.deleteEffect }) })
   );
 }
 
 // src/pages/recovery/tables.tsx
-var t128 = text2.recovery;
+var t132 = text2.recovery;
 var c12 = text2.columns;
 var RESULT_ICONS = { running: "underway", passed: "done", failed: "failed", cancelled: "stopped" };
 var seconds3 = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
@@ -12228,37 +12740,37 @@ function Copies2({ name: name2, copies, run }) {
   const inRun = ({ vm }) => run?.vms?.find((other) => other.vm === vm);
   const upMs = (copy) => Number(inRun(copy)?.upMs ?? Infinity);
   const age2 = ({ ageSeconds, overdue, message }) => a("span", { title: message, children: [
-    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t128.noCopy : seconds3(ageSeconds) }),
+    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t132.noCopy : seconds3(ageSeconds) }),
     " ",
     a("span", { class: "reason wide", children: reason(message) })
   ] });
   const columns7 = [
     { id: "name", name: c12.name, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
-    { id: "age", name: t128.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
-    { id: "after", name: t128.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
-    { id: "check", name: t128.check, share: 1.2, wide: true, cell: ({ check: check2 }) => check2 || t128.noCheck }
+    { id: "age", name: t132.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
+    { id: "after", name: t132.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
+    { id: "check", name: t132.check, share: 1.2, wide: true, cell: ({ check: check2 }) => check2 || t132.noCheck }
   ];
   const results = [
-    { id: "timeline", name: t128.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
-    { id: "up", name: t128.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
+    { id: "timeline", name: t132.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
+    { id: "up", name: t132.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
   ];
   return a(Table, { name: name2, columns: run ? [...columns7, ...results] : columns7, rows: copies, id: ({ vm = "" }) => vm, order: run ? "up" : "name", empty: null, secondary: true });
 }
 var RUN_COLUMNS = [
-  { id: "when", name: t128.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
-  { id: "kind", name: t128.kind, cell: ({ kind }) => kind },
-  { id: "vms", name: t128.vmsUp, wide: true, cell: (run) => t128.of(...countUp(run)) },
-  { id: "took", name: t128.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
-  { id: "result", name: t128.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
+  { id: "when", name: t132.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t132.kind, cell: ({ kind }) => kind },
+  { id: "vms", name: t132.vmsUp, wide: true, cell: (run) => t132.of(...countUp(run)) },
+  { id: "took", name: t132.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
+  { id: "result", name: t132.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
     a(State, { state: RESULT_ICONS[result], word: result }),
     " ",
     a("span", { class: "reason wide", children: result === "failed" && findings[0] })
   ] }) }
 ];
-var Runs = ({ runs: runs2 }) => a(Table, { name: t128.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t128.noRuns }), secondary: true });
+var Runs = ({ runs: runs2 }) => a(Table, { name: t132.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t132.noRuns }), secondary: true });
 
 // src/pages/recovery/backups.tsx
-var t129 = text2.recovery;
+var t133 = text2.recovery;
 var ICONS5 = {
   planned: "queued",
   running: "underway",
@@ -12278,22 +12790,22 @@ function countBack({ vms: vms3 = [] }) {
 var took2 = ({ tookMs }) => tookMs && formatDuration(Number(tookMs));
 var remarks = ({ message, changes: changes2 = [] }) => message || changes2.join("; ");
 var RUN_COLUMNS2 = [
-  { id: "when", name: t129.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
-  { id: "kind", name: t129.kind, cell: ({ kind }) => kind },
-  { id: "hosts", name: t129.onto, wide: true, cell: ({ machines }) => machines?.provider ?? t129.ownHosts },
-  { id: "vms", name: t129.vmsBack, wide: true, cell: (run) => t129.of(...countBack(run)) },
-  { id: "took", name: t129.took, wide: true, cell: took2 },
-  { id: "result", name: t129.result, cell: ({ result }) => a(State, { state: ICONS5[result], word: result }) }
+  { id: "when", name: t133.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t133.kind, cell: ({ kind }) => kind },
+  { id: "hosts", name: t133.onto, wide: true, cell: ({ machines }) => machines?.provider ?? t133.ownHosts },
+  { id: "vms", name: t133.vmsBack, wide: true, cell: (run) => t133.of(...countBack(run)) },
+  { id: "took", name: t133.took, wide: true, cell: took2 },
+  { id: "result", name: t133.result, cell: ({ result }) => a(State, { state: ICONS5[result], word: result }) }
 ];
 var VM_COLUMNS2 = [
   { id: "name", name: text2.columns.name, sortKey: ({ project: project2, name: name2 }) => `${project2}/${name2}`, cell: ({ project: project2, name: name2 }) => `${project2}/${name2}` },
   { id: "state", name: text2.columns.state, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3 }) => a(State, { state: ICONS5[state3], word: state3 }) },
-  { id: "age", name: t129.age, wide: true, cell: ({ ageSeconds }) => ageSeconds !== void 0 && seconds3(ageSeconds) },
-  { id: "remarks", name: t129.remarks, share: 3, wide: true, cell: (vm) => a("span", { title: remarks(vm), children: formatMessage(remarks(vm)) }) }
+  { id: "age", name: t133.age, wide: true, cell: ({ ageSeconds }) => ageSeconds !== void 0 && seconds3(ageSeconds) },
+  { id: "remarks", name: t133.remarks, share: 3, wide: true, cell: (vm) => a("span", { title: remarks(vm), children: formatMessage(remarks(vm)) }) }
 ];
 function verdict(last) {
-  if (!last) return t129.neverRehearsed;
-  return t129.lastRehearsal(ago(last.begunAt ?? ""), ...countBack(last), took2(last) || "", last.store);
+  if (!last) return t133.neverRehearsed;
+  return t133.lastRehearsal(ago(last.begunAt ?? ""), ...countBack(last), took2(last) || "", last.store);
 }
 function FromBackups() {
   const { value } = useFetch("/v1/recoveries", { kinds: ["recovery"], minIntervalMs: 1e3, showsError: true });
@@ -12301,16 +12813,16 @@ function FromBackups() {
   const runs2 = [...value.recoveries ?? []].reverse();
   const rehearsal = runs2.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
   return a("section", { children: [
-    a("h2", { children: t129.fromBackups }),
-    a("p", { children: runs2[0]?.kind === "recovery" ? t129.lastRecovery(ago(runs2[0].begunAt ?? ""), ...countBack(runs2[0]), runs2[0].result === "running") : verdict(rehearsal) }),
-    runs2[0] && a(Table, { secondary: true, name: t129.lastRun, columns: VM_COLUMNS2, rows: runs2[0].vms ?? [], id: ({ id: id2 }) => id2, order: "state", empty: null }),
-    runs2[0] && a(Table, { secondary: true, name: t129.fromBackups, columns: RUN_COLUMNS2, rows: runs2, id: ({ number: number2 }) => String(number2) }),
+    a("h2", { children: t133.fromBackups }),
+    a("p", { children: runs2[0]?.kind === "recovery" ? t133.lastRecovery(ago(runs2[0].begunAt ?? ""), ...countBack(runs2[0]), runs2[0].result === "running") : verdict(rehearsal) }),
+    runs2[0] && a(Table, { secondary: true, name: t133.lastRun, columns: VM_COLUMNS2, rows: runs2[0].vms ?? [], id: ({ id: id2 }) => id2, order: "state", empty: null }),
+    runs2[0] && a(Table, { secondary: true, name: t133.fromBackups, columns: RUN_COLUMNS2, rows: runs2, id: ({ number: number2 }) => String(number2) }),
     a(Command, { line: novacron("recovery rehearse", [], { store: rehearsal?.store ?? "STORE" }) })
   ] });
 }
 
 // src/pages/recovery/page.tsx
-var t130 = text2.recovery;
+var t134 = text2.recovery;
 var TITLE12 = text2.pages.recovery ?? "";
 var POLL_MS10 = 5e3;
 var SILENT_MS = 45e3;
@@ -12319,15 +12831,15 @@ var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds 
 function Recovery({ names: [project2] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS10);
   const standby = all?.find((row) => row.project === project2) ?? all?.[0];
-  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t130.add });
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t134.add });
   if (!all || !standby) {
     return a($, { children: [
-      a(Heading, { title: all ? t130.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
-        t130.what,
+      a(Heading, { title: all ? t134.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
+        t134.what,
         " ",
-        t130.needsProvider,
+        t134.needsProvider,
         " ",
-        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t130.openProviders })
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t134.openProviders })
       ] }) : text2.footer.connecting }),
       a(Command, { line: novacron("standby list") }),
       seesCluster() && a(FromBackups, {})
@@ -12340,11 +12852,11 @@ function Recovery({ names: [project2] }) {
       a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
     ] }),
     all.length > 1 && a(Tabs, { label: TITLE12, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project3 = "" }) => [project3, project3]) }),
-    a(Tasks, { label: t130.label, tasks: problems(standby) }),
+    a(Tasks, { label: t134.label, tasks: problems(standby) }),
     a(Inbound, { of: standby }),
     a(Outbound, { of: standby }),
     standby.inbound && a("section", { children: [
-      a("h2", { children: t130.runs }),
+      a("h2", { children: t134.runs }),
       a(Runs, { runs: standby.runs ?? [] })
     ] }),
     a(Command, { line: novacron("standby get", [standby.project]) }),
@@ -12353,44 +12865,44 @@ function Recovery({ names: [project2] }) {
 }
 function headline5(standby) {
   const { project: project2 = "", state: state3, inbound, outbound } = standby;
-  const [underway, rehearsal, source] = [t130.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const [underway, rehearsal, source] = [t134.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
   const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
   const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
   if (underway) return [underway, "underway"];
-  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t130.silent(source, formatDuration(silentMs)), "critical"];
-  if (overdue) return [t130.overdue(overdue), "warning"];
-  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t130.copied(project2, outbound?.cluster ?? ""), "done"] : [t130.idle(project2)];
-  if (!rehearsal) return [t130.unproven(project2), "warning"];
-  return [t130.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t134.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t134.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t134.copied(project2, outbound?.cluster ?? ""), "done"] : [t134.idle(project2)];
+  if (!rehearsal) return [t134.unproven(project2), "warning"];
+  return [t134.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
 }
 function summary2(standby) {
   const isStandbySite = copiesOf(standby.inbound).length > 0;
   const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
   const rehearsedAt = lastRehearsal(standby)?.begunAt;
   const parts = [
-    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t130.loss(oldest(side)),
-    t130.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
-    side?.spec.witness && standby.state !== "degraded" && t130.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
-    isStandbySite ? rehearsedAt && t130.rehearsed(ago(rehearsedAt)) : standby.outbound && t130.reportsThere(standby.outbound.cluster ?? "")
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t134.loss(oldest(side)),
+    t134.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t134.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
+    isStandbySite ? rehearsedAt && t134.rehearsed(ago(rehearsedAt)) : standby.outbound && t134.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t130.finding, state3 === "failing" && message], [t130.degraded, state3 === "degraded" && message], [t130.unreachable, outbound?.problem], [t130.rolledBack, outbound?.rolledBack]];
+  const all = [[t134.finding, state3 === "failing" && message], [t134.degraded, state3 === "degraded" && message], [t134.unreachable, outbound?.problem], [t134.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
-var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t130.cancel });
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t134.cancel });
 var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
 function Inbound({ of: of2 }) {
   const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
   if (!inbound || outbound && !copiesOf(inbound).length) return null;
-  const [title3, hasCopies] = [t130.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  const [title3, hasCopies] = [t134.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: title3 }),
       hasRole("operator") && a(ActionGroup, { children: [
-        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t130.rehearse })),
-        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t130.failOver }),
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t134.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t134.failOver }),
         !outbound && a(Delete, { of: of2 })
       ] })
     ] }),
@@ -12403,15 +12915,15 @@ function Outbound({ of: of2 }) {
   const site = outbound.cluster ?? "";
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t130.there(site) }),
+      a("h2", { children: t134.there(site) }),
       hasRole("operator") && a(ActionGroup, { children: [
-        a("button", { type: "button", onClick: () => setStandby(of2), children: t130.change }),
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t134.change }),
         a(Delete, { of: of2 }),
         a("button", { type: "button", onClick: () => confirmStandby(of2), children: text2.standbyConfirmation.verb }),
-        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t130.switchOver(site) }))
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t134.switchOver(site) }))
       ] })
     ] }),
-    a(Copies2, { name: t130.there(site), copies: copiesOf(outbound) })
+    a(Copies2, { name: t134.there(site), copies: copiesOf(outbound) })
   ] });
 }
 
@@ -12440,12 +12952,12 @@ function VmBackups({ vm }) {
 }
 
 // src/pages/vm/guest.tsx
-var t131 = text.vm;
+var t135 = text.vm;
 var Guest = ({ vm: { name: name2 = "", project: project2 = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project: project2, vm: name2, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t131[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t131.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t135[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t135.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name2], { project: inProject(project2) }) })
   ] });
 };
@@ -12465,22 +12977,22 @@ function useOffered(projectName) {
 }
 
 // src/act/hardware/devices.tsx
-var t132 = text2.hardware;
-var numberField = (count2) => ({ name: "count", label: t132.number, kind: "number", required: true, format: [/^[1-9]\d{0,3}$/, t132.noNumber], value: String(count2), path: "devices" });
+var t136 = text2.hardware;
+var numberField = (count2) => ({ name: "count", label: t136.number, kind: "number", required: true, format: [/^[1-9]\d{0,3}$/, t136.noNumber], value: String(count2), path: "devices" });
 var command4 = (vm, kind = "", count2 = "0") => updateCommand(vm, { device: `${kind.trim() || "KIND"}=${count2.trim()}` });
 function AddDevice({ vm }) {
   const kinds = useOffered(vm.project).deviceKinds.filter((kind) => !vm.spec.devices?.[kind]);
-  const format2 = [/^[\w-]+$/, t132.noKind];
-  const kindField = { name: "kind", label: t132.kind, hint: t132.kindHint, required: true, format: format2, ...kinds.length && { kind: "select", options: kinds.map((kind) => [kind, kind]), value: kinds[0] } };
-  const run = ({ kind = "", count: count2 }) => saveSpec(vm, t132.addDevice(vm.name), (now3) => {
-    if (now3.spec.devices?.[kind.trim()]) throw ApiError.invalid("kind", t132.hasKind);
+  const format2 = [/^[\w-]+$/, t136.noKind];
+  const kindField = { name: "kind", label: t136.kind, hint: t136.kindHint, required: true, format: format2, ...kinds.length && { kind: "select", options: kinds.map((kind) => [kind, kind]), value: kinds[0] } };
+  const run = ({ kind = "", count: count2 }) => saveSpec(vm, t136.addDevice(vm.name), (now3) => {
+    if (now3.spec.devices?.[kind.trim()]) throw ApiError.invalid("kind", t136.hasKind);
     return { devices: { [kind.trim()]: Number(count2) } };
   });
-  return a(ActionDialog, { title: t132.addDevice(vm.name), verb: t132.add, fields: [kindField, numberField(1)], command: ({ kind, count: count2 }) => command4(vm, kind, count2), run, children: a("p", { children: t132.deviceEffect }) });
+  return a(ActionDialog, { title: t136.addDevice(vm.name), verb: t136.add, fields: [kindField, numberField(1)], command: ({ kind, count: count2 }) => command4(vm, kind, count2), run, children: a("p", { children: t136.deviceEffect }) });
 }
 var addDevice = (vm) => openDialog(a(AddDevice, { vm }));
 function changeDevice(vm, kind) {
-  const title3 = t132.changeTitle(t132.namedDevice(kind), vm.name);
+  const title3 = t136.changeTitle(t136.namedDevice(kind), vm.name);
   openDialog(
     a(
       ActionDialog,
@@ -12491,54 +13003,54 @@ function changeDevice(vm, kind) {
         fields: [numberField(vm.spec.devices?.[kind] ?? 1)],
         command: ({ count: count2 }) => command4(vm, kind, count2),
         run: ({ count: count2 }) => saveSpec(vm, title3, () => ({ devices: { [kind]: Number(count2) } })),
-        children: a("p", { children: t132.deviceEffect })
+        children: a("p", { children: t136.deviceEffect })
       }
     )
   );
 }
 function removeDevice(vm, kind) {
-  const run = () => saveSpec(vm, `${t132.remove} ${kind}`, () => ({ devices: { [kind]: void 0 } }));
+  const run = () => saveSpec(vm, `${t136.remove} ${kind}`, () => ({ devices: { [kind]: void 0 } }));
   openDialog(
-    a(ActionDialog, { title: t132.removeTitle(kind, vm.name), verb: t132.remove, danger: true, command: () => command4(vm, kind), run, children: a("p", { children: t132.deviceEffect }) })
+    a(ActionDialog, { title: t136.removeTitle(kind, vm.name), verb: t136.remove, danger: true, command: () => command4(vm, kind), run, children: a("p", { children: t136.deviceEffect }) })
   );
 }
 
 // src/act/hardware/disks.tsx
-var t133 = text2.hardware;
+var t137 = text2.hardware;
 var v2 = text2.volumes;
 var STEM_LENGTH_MAX = 50;
-var sizeField = (sizeMib, path15) => ({ name: "size", label: t133.newSize, kind: "size", required: true, value: sizeMib ? sizeInput(sizeMib) : "", path: path15 });
+var sizeField = (sizeMib, path15) => ({ name: "size", label: t137.newSize, kind: "size", required: true, value: sizeMib ? sizeInput(sizeMib) : "", path: path15 });
 function growRootDisk(vm) {
-  const title3 = t133.growTitle(text2.create.fields.rootDisk.toLowerCase(), vm.name);
+  const title3 = t137.growTitle(text2.create.fields.rootDisk.toLowerCase(), vm.name);
   openDialog(
     a(
       ActionDialog,
       {
         title: title3,
-        verb: t133.grow,
+        verb: t137.grow,
         edits: true,
         fields: [sizeField(vm.spec.rootDiskMib, "rootDiskMib")],
         command: ({ size: size4 }) => updateCommand(vm, { "root-disk": size4 }),
         run: ({ size: size4 = "" }) => saveSpec(vm, title3, () => ({ rootDiskMib: toMib(size4) })),
-        children: a("p", { children: t133.growEffect })
+        children: a("p", { children: t137.growEffect })
       }
     )
   );
 }
 function growDataDisk(vm, position) {
-  const title3 = t133.growTitle(t133.dataDisk(position + 1).toLowerCase(), vm.name);
+  const title3 = t137.growTitle(t137.dataDisk(position + 1).toLowerCase(), vm.name);
   const grown = ({ spec }, size4 = "") => replaced(spec.disks ?? [], position, { sizeMib: toMib(size4) || 0 });
   openDialog(
     a(
       ActionDialog,
       {
         title: title3,
-        verb: t133.grow,
+        verb: t137.grow,
         edits: true,
         fields: [sizeField(vm.spec.disks?.[position]?.sizeMib, `disks[${position}].sizeMib`)],
         command: ({ size: size4 }) => updateCommand(vm, { disk: grown(vm, size4).map(({ sizeMib }) => sizeInput(sizeMib)) }),
         run: ({ size: size4 }) => saveSpec(vm, title3, (now3) => ({ disks: grown(now3, size4) })),
-        children: a("p", { children: t133.growEffect })
+        children: a("p", { children: t137.growEffect })
       }
     )
   );
@@ -12555,10 +13067,10 @@ async function createAndAttach(vm, { name: name2 = "", size: size4 = "", pool, e
   const { object } = await change("POST", volumes2, { name: name2, sizeMib: toMib(size4), pool, encrypt: Boolean(encrypt), deleteWithVm: Boolean(deleteWithVm) });
   const path15 = volumes2 + urlPath`/${object}`;
   try {
-    follow(t133.addDisk(vm.name), await change("POST", `${path15}:attach`, { vm: vm.id }));
+    follow(t137.addDisk(vm.name), await change("POST", `${path15}:attach`, { vm: vm.id }));
   } catch (error) {
     const isDeleted = hadNoEffect(error) && await deleteUnused(`${path15}?now=true`);
-    throw isDeleted ? error : new Error(t133.volumeLeft(name2, errorMessage(error)));
+    throw isDeleted ? error : new Error(t137.volumeLeft(name2, errorMessage(error)));
   }
 }
 function AddDisk({ vm, volumes: volumes2 }) {
@@ -12578,17 +13090,17 @@ function AddDisk({ vm, volumes: volumes2 }) {
     return `${create7} &&
 ${novacron("vm attach", [vm.name, name2], { project: project2 })}`;
   };
-  return a(ActionDialog, { title: t133.addDisk(vm.name), verb: t133.add, fields: fields2, command: command6, run: (values) => createAndAttach(vm, values), children: a("p", { children: t133.addDiskEffect }) });
+  return a(ActionDialog, { title: t137.addDisk(vm.name), verb: t137.add, fields: fields2, command: command6, run: (values) => createAndAttach(vm, values), children: a("p", { children: t137.addDiskEffect }) });
 }
 var addDisk = (vm, volumes2) => openDialog(a(AddDisk, { vm, volumes: volumes2 }));
 
 // src/act/hardware/nic-firewalls.ts
-var t134 = text2.hardware;
+var t138 = text2.hardware;
 var fieldName = ({ name: name2 }) => `firewall ${name2}`;
 var labelsOf2 = ({ spec }) => Object.entries(spec.to ?? {});
 var selects2 = (firewall, labels = {}) => labelsOf2(firewall).every(([key, value]) => labels[key] === value);
 var isOptional = (firewall) => labelsOf2(firewall).length > 0;
-var firewallFields = ({ spec }, firewalls2) => firewalls2.map((firewall) => ({ name: fieldName(firewall), label: t134.firewall(firewall.name), hint: ruleText(firewall.spec), kind: "check", value: selects2(firewall, spec.labels) ? "true" : "" }));
+var firewallFields = ({ spec }, firewalls2) => firewalls2.map((firewall) => ({ name: fieldName(firewall), label: t138.firewall(firewall.name), hint: ruleText(firewall.spec), kind: "check", value: selects2(firewall, spec.labels) ? "true" : "" }));
 function labelEdits({ spec: { labels = {} } }, firewalls2, values) {
   const chosen = firewalls2.filter((firewall) => values[fieldName(firewall)]);
   const dropped = firewalls2.filter((firewall) => !chosen.includes(firewall) && selects2(firewall, labels));
@@ -12618,13 +13130,13 @@ function withoutNic(vm, position) {
 }
 
 // src/act/hardware/nic.tsx
-var t135 = text2.hardware;
+var t139 = text2.hardware;
 var OPEN_FIREWALLS_MAX = 3;
 var nameOf4 = (position) => text2.vmNetwork.nic(position + 1);
-var titleOf = ({ vm, position }) => position === void 0 ? t135.addNic(vm.name) : t135.changeTitle(nameOf4(position), vm.name);
+var titleOf = ({ vm, position }) => position === void 0 ? t139.addNic(vm.name) : t139.changeTitle(nameOf4(position), vm.name);
 function positionIn(now3, vm, position) {
   const found = now3.macs?.indexOf(vm.macs?.[position] ?? "") ?? -1;
-  if (found < 0) throw new Error(t135.missing(nameOf4(position)));
+  if (found < 0) throw new Error(t139.missing(nameOf4(position)));
   return found;
 }
 function nicsOf({ vm, position, networks: networks2 }, values, now3) {
@@ -12651,7 +13163,7 @@ function atField(error) {
 async function save3(subject, values) {
   const { vm, networks: networks2 } = subject;
   const { edits: labels, conflict } = labelsOf3(subject, values);
-  if (conflict) throw new Error(t135.firewallConflict(conflict.name));
+  if (conflict) throw new Error(t139.firewallConflict(conflict.name));
   const { network, newVlan } = targetOf(values, networks2);
   if (newVlan) await change("POST", urlPath`/v1/projects/${vm.project}/networks`, { name: network, vlan: newVlan });
   try {
@@ -12665,8 +13177,8 @@ function SideEffects({ subject, values }) {
   const { network, newVlan } = targetOf(values, subject.networks);
   const { edits } = labelsOf3(subject, values);
   return a($, { children: [
-    newVlan && newVlan.id > 0 && a("p", { class: "message fine", children: t135.newVlan(network) }),
-    Object.keys(edits).length > 0 && a("p", { class: "message", children: t135.labelsChange(setLabels(edits), removedLabels(edits)) })
+    newVlan && newVlan.id > 0 && a("p", { class: "message fine", children: t139.newVlan(network) }),
+    Object.keys(edits).length > 0 && a("p", { class: "message", children: t139.labelsChange(setLabels(edits), removedLabels(edits)) })
   ] });
 }
 function NicDialog({ vm, position }) {
@@ -12681,13 +13193,13 @@ function NicDialog({ vm, position }) {
     ActionDialog,
     {
       title: titleOf(subject),
-      verb: isNew ? t135.add : text2.form.save,
+      verb: isNew ? t139.add : text2.form.save,
       edits: !isNew,
       disabled: !networks2 || !firewalls2,
       fields: mainFields(nic, subject.networks, bridges),
       groups: [
         { id: "firewalls", title: checkboxes.length > OPEN_FIREWALLS_MAX ? text2.networks.parts.firewalls : "", fields: checkboxes },
-        { id: "addresses", title: t135.addresses, fields: furtherFields(nic, subject.networks) }
+        { id: "addresses", title: t139.addresses, fields: furtherFields(nic, subject.networks) }
       ],
       preview: (values) => a(SideEffects, { subject, values }),
       command: (values) => command5(subject, values),
@@ -12700,39 +13212,39 @@ var addNic = (vm) => openDialog(a(NicDialog, { vm }));
 var changeNic = (vm, position) => openDialog(a(NicDialog, { vm, position }));
 function removeNic(vm, position) {
   const left = withoutNic(vm, position).map(nicText);
-  const run = () => saveSpec(vm, `${t135.remove} ${nameOf4(position)}`, (now3) => ({ nics: withoutNic(now3, positionIn(now3, vm, position)) }));
+  const run = () => saveSpec(vm, `${t139.remove} ${nameOf4(position)}`, (now3) => ({ nics: withoutNic(now3, positionIn(now3, vm, position)) }));
   openDialog(
-    a(ActionDialog, { title: t135.removeTitle(nameOf4(position), vm.name), verb: t135.remove, danger: true, command: () => updateCommand(vm, { nic: left.length ? left : "none" }), run, children: a("p", { children: t135.removeNicEffect }) })
+    a(ActionDialog, { title: t139.removeTitle(nameOf4(position), vm.name), verb: t139.remove, danger: true, command: () => updateCommand(vm, { nic: left.length ? left : "none" }), run, children: a("p", { children: t139.removeNicEffect }) })
   );
 }
 
 // src/pages/vm/hardware/add.tsx
-var t136 = text2.hardware;
+var t140 = text2.hardware;
 function itemsOf(vm, volumes2) {
   const lacks = (capability) => supports(vm, capability) ? void 0 : text2.obstacles.unsupported(Boolean(vm.rental));
-  const available = volumes2.filter((volume) => !volume.vm);
+  const available = volumes2.filter((volume) => !volume.vm && !volume.memoryOf);
   const hasAllDrives = (vm.spec.cdroms?.length ?? 0) >= DRIVES_MAX;
   return [
-    { label: t136.newDisk, reason: lacks("disks"), act: () => addDisk(vm, volumes2) },
-    { label: t136.existingVolume, reason: lacks("disks") ?? (available.length ? void 0 : t136.noFreeVolume), act: () => attach(available, [vm]) },
-    { label: t136.nic, act: () => addNic(vm) },
-    { label: t136.drive, reason: lacks("hardware") ?? (hasAllDrives ? t136.twoDrives : void 0), act: () => addDrive(vm) },
-    { label: t136.hostDevice, reason: lacks("hardware"), act: () => addDevice(vm) }
+    { label: t140.newDisk, reason: lacks("disks"), act: () => addDisk(vm, volumes2) },
+    { label: t140.existingVolume, reason: lacks("disks") ?? (available.length ? void 0 : t140.noFreeVolume), act: () => attach(available, [vm]) },
+    { label: t140.nic, act: () => addNic(vm) },
+    { label: t140.drive, reason: lacks("hardware") ?? (hasAllDrives ? t140.twoDrives : void 0), act: () => addDrive(vm) },
+    { label: t140.hostDevice, reason: lacks("hardware"), act: () => addDevice(vm) }
   ];
 }
 function AddButton({ vm, volumes: volumes2 }) {
-  const open2 = (button3) => openDialog(a(Menu, { title: t136.addTo(vm.name), items: itemsOf(vm, volumes2 ?? []), at: below(button3) }));
+  const open2 = (button3) => openDialog(a(Menu, { title: t140.addTo(vm.name), items: itemsOf(vm, volumes2 ?? []), at: below(button3) }));
   return a("button", { type: "button", class: "main", "aria-haspopup": "menu", disabled: !volumes2, onClick: (event) => open2(event.currentTarget), children: [
-    t136.add,
+    t140.add,
     " ",
     a("span", { "aria-hidden": "true", children: "▾" })
   ] });
 }
 
 // src/act/hardware/machine.tsx
-var t137 = text2.hardware;
+var t141 = text2.hardware;
 var FIELDS5 = {
-  vcpus: { label: t137.vcpus, hint: void 0 },
+  vcpus: { label: t141.vcpus, hint: void 0 },
   cpu: { suggestions: CPU_MODELS, hint: void 0 },
   ...Object.fromEntries(["memoryMib", "os", "firmware", "diskBus", "hardwareVersion", "tpm"].map((path15) => [path15, { hint: void 0 }]))
 };
@@ -12740,7 +13252,7 @@ function changePart(vm, { name: name2, inputs, needsReboot }) {
   edit({
     kind: "vm",
     object: vm,
-    title: t137.changeTitle(name2, vm.name),
+    title: t141.changeTitle(name2, vm.name),
     flat: true,
     only: (path15) => inputs.includes(path15),
     adjust: Object.fromEntries(Object.entries(FIELDS5).filter(([path15]) => inputs.includes(path15))),
@@ -12748,36 +13260,36 @@ function changePart(vm, { name: name2, inputs, needsReboot }) {
     preview: (_2, request2) => needsReboot === void 0 && a(RebootPreview, { vm, request: request2 })
   });
 }
-var changeCpus = (vm) => changePart(vm, { name: t137.vcpus, inputs: ["vcpus", "cpu"] });
+var changeCpus = (vm) => changePart(vm, { name: t141.vcpus, inputs: ["vcpus", "cpu"] });
 var changeMemory = (vm) => changePart(vm, { name: text2.create.fields.memory, inputs: ["memoryMib"] });
-var changeSystem = (vm) => changePart(vm, { name: t137.system, inputs: ["os", "firmware", "diskBus", "hardwareVersion", "tpm", "machineType"], needsReboot: true });
-var changeDiskLimits = (vm) => changePart(vm, { name: t137.limits, inputs: ["diskLimits.iops", "diskLimits.bandwidthMibPerSecond"], needsReboot: false });
+var changeSystem = (vm) => changePart(vm, { name: t141.system, inputs: ["os", "firmware", "diskBus", "hardwareVersion", "tpm", "machineType"], needsReboot: true });
+var changeDiskLimits = (vm) => changePart(vm, { name: t141.limits, inputs: ["diskLimits.iops", "diskLimits.bandwidthMibPerSecond"], needsReboot: false });
 
 // src/pages/vm/hardware/part.ts
 var listed2 = (...facts) => facts.filter(Boolean).join(", ");
 
 // src/pages/vm/hardware/disks.tsx
-var t138 = text2.hardware;
-var storage = ({ pool, encrypt }) => listed2(pool ? t138.inPool(pool) : t138.onHost, encrypt && t138.encrypted);
+var t142 = text2.hardware;
+var storage = ({ pool, encrypt }) => listed2(pool ? t142.inPool(pool) : t142.onHost, encrypt && t142.encrypted);
 function ownDisks(vm) {
   const { rootDiskMib, disks: disks2 = [] } = vm.spec;
   const move = vm.host && !vm.rental ? [{ label: text2.moves.volume, act: () => moveDisks(vm) }] : [];
   const root = {
     name: text2.create.fields.rootDisk,
-    value: listed2(rootDiskMib ? mib(rootDiskMib) : t138.imageSize, storage(vm.spec)),
-    actions: [{ label: t138.grow, act: () => growRootDisk(vm) }, ...move]
+    value: listed2(rootDiskMib ? mib(rootDiskMib) : t142.imageSize, storage(vm.spec)),
+    actions: [{ label: t142.grow, act: () => growRootDisk(vm) }, ...move]
   };
   const further = disks2.map(({ sizeMib }, position) => ({
-    name: t138.dataDisk(position + 1),
+    name: t142.dataDisk(position + 1),
     value: listed2(mib(sizeMib), storage(vm.spec)),
-    actions: [{ label: t138.grow, act: () => growDataDisk(vm, position) }, ...move]
+    actions: [{ label: t142.grow, act: () => growDataDisk(vm, position) }, ...move]
   }));
   return [root, ...further];
 }
 var volumePart = (volume) => ({
-  name: t138.volume(volume.name ?? ""),
+  name: t142.volume(volume.name ?? ""),
   value: listed2(mib(volume.sizeMib), storage(volume), volume.readOnly && text2.volumes.readOnly),
-  notes: [volume.state !== "attached" && a(State, { state: volume.state }), volume.deleteWithVm ? t138.deletedWithVm : t138.outlivesVm],
+  notes: [volume.state !== "attached" && a(State, { state: volume.state }), volume.deleteWithVm ? t142.deletedWithVm : t142.outlivesVm],
   actions: [
     { label: text2.vm.change, act: () => changeVolume(volume) },
     { label: text2.moves.volume, act: () => moveVolume(volume) },
@@ -12788,26 +13300,26 @@ function limitsPart(vm) {
   const own2 = diskRates(vm.spec.diskLimits);
   const effective = diskRates(vm.effectiveDiskLimits);
   return {
-    name: t138.limits,
-    value: own2 || t138.noLimits,
-    notes: [effective && effective !== own2 && t138.projectLimits(effective)],
+    name: t142.limits,
+    value: own2 || t142.noLimits,
+    notes: [effective && effective !== own2 && t142.projectLimits(effective)],
     actions: [{ label: text2.vm.change, act: () => changeDiskLimits(vm) }]
   };
 }
 var diskParts = (vm, volumes2) => [...ownDisks(vm), ...volumes2.filter((volume) => volume.vmId === vm.id).map(volumePart), limitsPart(vm)];
 
 // src/pages/vm/hardware/machine.ts
-var t139 = text2.hardware;
+var t143 = text2.hardware;
 var d3 = text2.devices;
 function machineParts(vm) {
   const { vcpus, cpu: cpu2, memoryMib, firmware, tpm, os, diskBus, hardwareVersion, machineType } = vm.spec;
   const firmwareName = d3.firmwares.find(([value]) => value === (firmware || "bios"))?.[1];
   return [
-    { name: t139.vcpus, value: listed2(count(vcpus), cpu2 && t139.model(cpu2)), actions: [{ label: text2.vm.change, act: () => changeCpus(vm) }] },
+    { name: t143.vcpus, value: listed2(count(vcpus), cpu2 && t143.model(cpu2)), actions: [{ label: text2.vm.change, act: () => changeCpus(vm) }] },
     { name: text2.create.fields.memory, value: mib(memoryMib), actions: [{ label: text2.vm.change, act: () => changeMemory(vm) }] },
     {
-      name: t139.system,
-      value: listed2(os === "windows" && "Windows", firmwareName, tpm && d3.tpm, t139.bus(diskBus || "virtio"), t139.version(hardwareVersion || 1), machineType),
+      name: t143.system,
+      value: listed2(os === "windows" && "Windows", firmwareName, tpm && d3.tpm, t143.bus(diskBus || "virtio"), t143.version(hardwareVersion || 1), machineType),
       actions: [{ label: text2.vm.change, act: () => changeSystem(vm) }]
     }
   ];
@@ -12816,12 +13328,12 @@ function driveParts(vm) {
   return (vm.spec.cdroms ?? []).map((image, position) => {
     const isEmpty = image === EMPTY_DRIVE;
     return {
-      name: t139.numberedDrive(position + 1),
-      value: isEmpty ? t139.emptyDrive : image,
+      name: t143.numberedDrive(position + 1),
+      value: isEmpty ? t143.emptyDrive : image,
       actions: [
-        { label: isEmpty ? t139.insert : text2.vm.change, act: () => changeCd(vm, position) },
-        ...isEmpty ? [] : [{ label: t139.eject, act: () => eject(vm, position) }],
-        { label: t139.remove, danger: true, act: () => removeDrive(vm, position) }
+        { label: isEmpty ? t143.insert : text2.vm.change, act: () => changeCd(vm, position) },
+        ...isEmpty ? [] : [{ label: t143.eject, act: () => eject(vm, position) }],
+        { label: t143.remove, danger: true, act: () => removeDrive(vm, position) }
       ]
     };
   });
@@ -12829,21 +13341,21 @@ function driveParts(vm) {
 function deviceParts(vm) {
   const kinds = Object.keys(vm.spec.devices ?? {}).sort();
   return kinds.map((kind) => ({
-    name: t139.namedDevice(kind),
-    value: t139.fromHost(vm.spec.devices?.[kind] ?? 0),
+    name: t143.namedDevice(kind),
+    value: t143.fromHost(vm.spec.devices?.[kind] ?? 0),
     actions: [
       { label: text2.vm.change, act: () => changeDevice(vm, kind) },
-      { label: t139.remove, danger: true, act: () => removeDevice(vm, kind) }
+      { label: t143.remove, danger: true, act: () => removeDevice(vm, kind) }
     ]
   }));
 }
 
 // src/pages/vm/hardware/nics.tsx
-var t140 = text2.hardware;
+var t144 = text2.hardware;
 var n2 = text2.vmNetwork;
 function NetworkName({ vm, name: name2, hasAddress }) {
   const bridge = bridgeOf(name2);
-  if (bridge) return a($, { children: t140.bridge(bridge) });
+  if (bridge) return a($, { children: t144.bridge(bridge) });
   if (name2 === "nat" && !hasAddress) return a($, { children: n2.hostNat });
   return a(PageLink, { to: networkPage(vm.project, name2), children: name2 });
 }
@@ -12856,35 +13368,35 @@ var Tunnel = ({ tunnel: { status: status2, gate } }) => a($, { children: [
 function nicPart(vm, { network = "", allowed: allowed3, bandwidthMbit }, position, networks2) {
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const vlan = networks2.find(({ name: name2 }) => name2 === network)?.vlan;
-  const facts = listed2(vlan && t140.vlanOf(vlan.id, vlan.bridge), address2?.ipv4, bandwidthMbit && t140.limitedTo(bandwidthMbit));
+  const facts = listed2(vlan && t144.vlanOf(vlan.id, vlan.bridge), address2?.ipv4, bandwidthMbit && t144.limitedTo(bandwidthMbit));
   return {
     name: n2.nic(position + 1),
     value: [a(NetworkName, { vm, name: network, hasAddress: Boolean(address2) }), facts && `, ${facts}`],
     notes: [
       listed2(vm.macs?.[position] && `MAC ${vm.macs[position]}`, address2?.ipv6 && `IPv6 ${address2.ipv6}`),
-      address2?.prefix && address2.gateway && t140.via(address2.prefix, address2.gateway),
+      address2?.prefix && address2.gateway && t144.via(address2.prefix, address2.gateway),
       allowed3 && `${n2.allowed}: ${allowed3.join(", ")}`,
       vm.tunnel && a(Tunnel, { tunnel: vm.tunnel }),
       address2?.restartPending && a("span", { class: "doubtful", children: n2.restartPending })
     ],
     actions: [
       { label: text2.vm.change, act: () => changeNic(vm, position) },
-      { label: t140.remove, danger: true, act: () => removeNic(vm, position) }
+      { label: t144.remove, danger: true, act: () => removeNic(vm, position) }
     ]
   };
 }
 var nicParts = (vm, networks2 = []) => (vm.spec.nics ?? []).map((nic, position) => nicPart(vm, nic, position, networks2));
 
 // src/pages/vm/hardware/tab.tsx
-var t141 = text2.hardware;
+var t145 = text2.hardware;
 var Details2 = ({ part: { value, notes = [] } }) => a($, { children: [
   value,
   notes.filter(Boolean).map((note, index) => a("small", { children: note }, index))
 ] });
 var Buttons = ({ part }) => a("span", { class: "actions", children: part.actions.map(({ label: label3, danger, act }) => a("button", { type: "button", class: `small ${danger ? "danger-text" : ""}`, onClick: act, children: label3 }, label3)) });
 var FACTS2 = [
-  { id: "name", name: t141.part, share: 1.3, cell: ({ name: name2 }) => a("b", { children: name2 }) },
-  { id: "details", name: t141.details, share: 3.6, cell: (part) => a(Details2, { part }) }
+  { id: "name", name: t145.part, share: 1.3, cell: ({ name: name2 }) => a("b", { children: name2 }) },
+  { id: "details", name: t145.details, share: 3.6, cell: (part) => a(Details2, { part }) }
 ];
 var WITH_BUTTONS = [...FACTS2, { id: "actions", name: text2.operations.actions, share: 1.5, cell: (part) => a(Buttons, { part }) }];
 function Hardware({ vm }) {
@@ -12896,7 +13408,7 @@ function Hardware({ vm }) {
   return a("section", { class: "hardware", children: [
     a("div", { class: "toolbar", children: [
       mayChange && a(ActionGroup, { children: a(AddButton, { vm, volumes: volumes2 }) }),
-      vm.group && a("p", { class: "hint", children: t141.ofGroup }),
+      vm.group && a("p", { class: "hint", children: t145.ofGroup }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     a(Table, { secondary: true, wraps: true, name: text2.vm.hardware, columns: mayChange ? WITH_BUTTONS : FACTS2, rows: parts, id: ({ name: name2 }) => name2, rowLabel: ({ name: name2 }) => name2 })
@@ -12904,7 +13416,7 @@ function Hardware({ vm }) {
 }
 
 // src/pages/vm/history.tsx
-var t142 = text2.history;
+var t146 = text2.history;
 var EVENTS_MAX = 1e3;
 var KINDS5 = ["vm", "snapshot", "alert", "deleted vm", "rented host"].map((kind) => `kinds=${encodeURIComponent(kind)}`).join("&");
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
@@ -12921,24 +13433,24 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t142.kind, current: show, choices: t142.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t142.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t142.anybody }),
+      a(Choices, { name: t146.kind, current: show, choices: t146.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t146.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t146.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t142.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t146.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t143 = text2.vmNetwork;
+var t147 = text2.vmNetwork;
 var n3 = text2.networks;
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t143.published(outer + protocol, inner + protocol);
+  return t147.published(outer + protocol, inner + protocol);
 }
 function VmNetwork({ vm }) {
   const addresses2 = useAddresses(vm.project);
@@ -12946,14 +13458,14 @@ function VmNetwork({ vm }) {
   const firewalls2 = useFirewalls(vm.project)?.filter(({ project: project2, spec }) => selects(project2, spec.to, vm));
   return a("div", { class: "two", children: [
     a("section", { children: [
-      a("h2", { children: t143.access }),
+      a("h2", { children: t147.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t143.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t143.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses2 && t147.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t147.nothing]
           ]
         }
       )
@@ -12982,42 +13494,55 @@ function Placement({ vm }) {
 
 // src/pages/vm/snapshots.tsx
 var s4 = text2.snapshots;
-function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
+function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy, takenForSuspend }) {
+  if (takenForSuspend) return s4.untilStart;
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
   return takenForBackup ? s4.untilNextBackup : takenForPolicy ? s4.byPolicy : s4.always;
 }
+var purpose = ({ takenForBackup, takenForPolicy, takenForSuspend }) => takenForSuspend ? s4.forSuspend : takenForBackup ? s4.forBackup : takenForPolicy && s4.forPolicy(takenForPolicy);
 var SNAPSHOTS = [
   { id: "name", name: text2.columns.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "state", name: text2.columns.state, cell: ({ state: state3 }) => a(State, { state: state3 }) },
   { id: "created", name: text2.columns.created, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "purpose", name: s4.purpose, share: 1.2, wide: true, cell: ({ takenForBackup, takenForPolicy }) => takenForBackup ? s4.forBackup : takenForPolicy && s4.forPolicy(takenForPolicy) },
-  { id: "frozen", name: s4.frozen, share: 1.7, wide: true, cell: ({ frozen }) => frozen ? s4.isFrozen : s4.notFrozen },
+  { id: "purpose", name: s4.purpose, share: 1.2, wide: true, cell: purpose },
+  { id: "memory", name: s4.memory, share: 1.2, wide: true, cell: ({ hasMemory, memoryProblem }) => memoryProblem ? a(State, { state: "warning", word: s4.unusableMemory }) : hasMemory && s4.hasMemory },
+  { id: "frozen", name: s4.frozen, share: 1.5, wide: true, cell: ({ frozen, hasMemory }) => !hasMemory && (frozen ? s4.isFrozen : s4.notFrozen) },
   { id: "kept", name: s4.kept, share: 1.5, wide: true, cell: keptFor },
   {
     id: "actions",
     name: text2.operations.actions,
-    share: 1.4,
-    cell: (row) => row.state === "ready" && a("span", { class: "actions", children: [
-      may("restore") && a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s4.rollBack }),
-      may("snapshot") && a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text2.form.delete })
-    ] })
+    share: 1.7,
+    cell: (row) => (
+      // Start and "Discard memory" act on the snapshot of a suspended guest.
+      row.state === "ready" && !row.takenForSuspend && a("span", { class: "actions", children: [
+        may("restore") && a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s4.rollBack }),
+        may("snapshot") && a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text2.form.delete })
+      ] })
+    )
   }
 ];
 function Snapshots({ vm }) {
-  const taken2 = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
+  const taken2 = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}/snapshots?page.pageSize=1000`, { kinds: ["snapshot", "vm", "volume"] }).value?.snapshots ?? [];
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
       may("snapshot") && a(ActionGroup, { children: a("button", { type: "button", class: "main", onClick: () => takeSnapshot(vm), children: s4.take }) }),
       a(Command, { line: novacron("snapshot list", [vm.name], { project: inProject(vm.project) }) })
     ] }),
+    taken2.map(({ name: name2, memoryProblem }) => memoryProblem && a("p", { class: "message", children: s4.memoryProblem(name2, formatMessage(memoryProblem)) }, name2)),
     a(Table, { secondary: true, name: s4.title, columns: SNAPSHOTS, rows: taken2, id: ({ name: name2 = "" }) => name2, order: "-created", empty: a("p", { children: s4.none }) })
   ] });
 }
 
 // src/pages/vm/summary.tsx
-var t144 = text2.vm;
-var f4 = text2.create.fields;
+var t148 = text2.vm;
+var f5 = text2.create.fields;
 var RECENT_MAX3 = 5;
+var StartOrder = ({ vm: { project: project2, spec } }) => a($, { children: [
+  spec.startDelaySeconds ? t148.startsAfter(durationInput(spec.startDelaySeconds * 1e3)) : t148.after,
+  " ",
+  spec.failoverAfter?.map((name2, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project2}/${name2}`, children: name2 })]),
+  !spec.startDelaySeconds && t148.onlyFailovers
+] });
 function Summary3({ vm }) {
   const spec = vm.spec ?? {};
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
@@ -13031,35 +13556,36 @@ function Summary3({ vm }) {
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       !hasGrant() && a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t144.what }),
+        a("h2", { children: t148.what }),
         a(
           Facts,
           {
             of: [
-              [t144.size, a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/hardware`, children: t144.cpusAndMemory(spec.vcpus, mib(spec.memoryMib)) })],
-              [f4.image, spec.image],
-              [t144.addresses, vm.addresses?.join(", ")],
-              [f4.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t144.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t144.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t144.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
-              [f4.countries, spec.placement?.countries?.join(", ")],
-              [f4.attested, spec.placement?.attested?.join(", ")],
-              [f4.latency, roundTrips(spec.placement?.latencyMs)],
-              [t144.protected, spec.deletionProtection && t144.yes],
-              [t144.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t144.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t148.size, a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/hardware`, children: t148.cpusAndMemory(spec.vcpus, mib(spec.memoryMib)) })],
+              [f5.image, spec.image],
+              [t148.addresses, vm.addresses?.join(", ")],
+              [f5.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
+              [t148.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t148.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [text2.create.order, spec.failoverAfter && a(StartOrder, { vm })],
+              [t148.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [f5.countries, spec.placement?.countries?.join(", ")],
+              [f5.attested, spec.placement?.attested?.join(", ")],
+              [f5.latency, roundTrips(spec.placement?.latencyMs)],
+              [t148.protected, spec.deletionProtection && t148.yes],
+              [t148.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t148.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t144.until, spec.until && a(Time, { at: spec.until })],
+              [t148.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t144.id, a("code", { children: vm.id })]
+              [t148.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t144.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t148.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -13084,27 +13610,27 @@ var TABS3 = [
 ];
 
 // src/pages/vm/page.tsx
-var t145 = text2.vm;
+var t149 = text2.vm;
 function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
   const named3 = useRows(vms2).find((vm2) => vm2.name === name2 && vm2.project === project2);
   const shownId = _("");
   const live = vms2.get(shownId.current) ?? named3;
   shownId.current = live?.id ?? "";
   y(() => {
-    if (live && live.name !== name2) replacePath(urlPath`/vms/${project2}/${live.name}` + (part === "summary" ? "" : urlPath`/${part}`));
-  }, [live?.name]);
+    if (live && (live.name !== name2 || live.project !== project2)) replacePath(urlPath`/vms/${live.project}/${live.name}` + (part === "summary" ? "" : urlPath`/${part}`));
+  }, [live?.name, live?.project]);
   const fetched = useFetch(live || !vms2.complete ? void 0 : urlPath`/v1/projects/${project2}/vms/${name2}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t145.missing(project2)) });
+  if (!vm) return a(Heading, { title: name2, within, children: placeholderText(fetched.error, t149.missing(project2)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts.find(({ standsFor }) => standsFor === part) ?? parts[0];
   const View2 = current?.view;
   return a($, { children: [
     a(Heading, { title: name2, within, actions: hasVmMenu() && a(Actions9, { vm }), children: [
-      a(State, { state: vm.phase }),
+      a(State, { state: vmState(vm) }),
       vm.host && a("span", { children: [
-        t145.on,
+        t149.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -13120,9 +13646,10 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
       ] })
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
+    vmState(vm) === "suspended" && a("p", { class: "message fine", children: text2.suspension.suspended }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t145.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t145.startNeeded : t145.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t149.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t149.startNeeded : t149.restartNeeded }),
     a(Tabs, { label: name2, base: urlPath`/vms/${project2}/${name2}`, tabs: parts.map(({ id: id2, name: name3 }) => [id2, name3]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
@@ -13130,9 +13657,11 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
 function Actions9({ vm }) {
   return a($, { children: [
     VM_ACTIONS.filter((action2) => action2 !== "delete" && isAllowed(action2) && isAvailable(action2, vm)).map((action2) => a("button", { type: "button", onClick: () => actOn(action2, vm), children: text2.vmActions.verbs[action2] }, action2)),
+    vmState(vm) === "suspended" && may("power") && a("button", { type: "button", onClick: () => discardMemory(vm), children: text2.suspension.discard }),
     hasRole("operator") && a($, { children: [
       vm.phase === "passive" && a("button", { type: "button", onClick: () => activate(vm), children: text2.activation.verb }),
-      a("button", { type: "button", onClick: () => changeVm(vm), children: t145.change }),
+      a("button", { type: "button", disabled: Boolean(noSnapshot(vm)), title: noSnapshot(vm) || void 0, onClick: () => makeTemplate(vm), children: text2.templates.verb }),
+      a("button", { type: "button", onClick: () => changeVm(vm), children: t149.change }),
       a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete })
     ] }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
@@ -13164,7 +13693,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t146 = text2.filters;
+var t150 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -13188,9 +13717,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t146.save, onClose: closeDialog, children: a("form", { onSubmit: save4, children: [
-    a("p", { children: t146.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t146.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t150.save, onClose: closeDialog, children: a("form", { onSubmit: save4, children: [
+    a("p", { children: t150.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name2, onChange: setName, error: full ? t150.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name2.trim(), children: text2.form.save })
@@ -13199,7 +13728,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t146.remove(saved2.name) : t146.save;
+  const label3 = saved2 ? t150.remove(saved2.name) : t150.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -13213,7 +13742,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t146.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t150.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -13222,24 +13751,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms2.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t146.label(id2.slice(LABEL.length)) }))];
+  const options = [...allColumns().slice(1), ...[...labels].map((id2) => ({ id: id2, name: t150.label(id2.slice(LABEL.length)) }))];
   const show = (columns7) => {
     lastColumns().set(columns7);
     setQuery({ columns: columns7 });
   };
   const toggle3 = (id2) => show(["name", ...options.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t146.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t150.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options.map(({ id: id2, name: name2 }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle3(id2) }),
       name2
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t146.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t150.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t146.choose, title: t146.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t150.choose, title: t150.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t147 = text2.vms;
+var t151 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -13268,12 +13797,12 @@ function Vms() {
   const ready = vms2.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms2.truncated ? t147.truncated(vms2.size) : ready && t147.count(rows.length, cached.length) }),
+      a("span", { children: vms2.truncated ? t151.truncated(vms2.size) : ready && t151.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      !hasGrant() && a("a", { href: "/vms/deleted", children: t147.deleted })
+      !hasGrant() && a("a", { href: "/vms/deleted", children: t151.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t147.filter, suggest: suggestions }),
+      a(Filter, { label: t151.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -13289,29 +13818,29 @@ function Vms() {
         selection: actsOnManyVms() ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t147.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t151.loading })
       }
     )
   ] });
 }
 var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "c", children: text2.create.title });
 function EmptyState({ filtered }) {
-  if (!filtered) return hasGrant() ? a("p", { children: t147.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
+  if (!filtered) return hasGrant() ? a("p", { children: t151.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t147.none,
+    t151.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t147.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t151.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
   const rest = toggle2(filter, "state", "");
   const counts = A(() => {
     const counts2 = /* @__PURE__ */ new Map();
-    for (const vm of matching2(vms3, parse(rest), extras)) counts2.set(vm.phase ?? "", (counts2.get(vm.phase ?? "") ?? 0) + 1);
+    for (const vm of matching2(vms3, parse(rest), extras)) counts2.set(vmState(vm), (counts2.get(vmState(vm)) ?? 0) + 1);
     return [...counts2].sort(([, a6], [, b]) => b - a6);
   }, [vms3, rest, extras]);
   const current = /(?:^|\s)state:(\S+)/.exec(filter)?.[1] ?? "";
-  const choices2 = counts.map(([phase, part]) => ({
+  const choices3 = counts.map(([phase, part]) => ({
     value: phase,
     label: a($, { children: [
       a(State, { state: phase }),
@@ -13319,14 +13848,14 @@ function States({ vms: vms3, filter, extras }) {
       a("b", { children: count(part) })
     ] })
   }));
-  return a(Choices, { name: text2.columns.state, choices: choices2, current, choose: (phase) => setQuery({ q: toggle2(filter, "state", phase) }) });
+  return a(Choices, { name: text2.columns.state, choices: choices3, current, choose: (phase) => setQuery({ q: toggle2(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t147.selected(vms3.length), children: [
-    a("b", { children: t147.selected(vms3.length) }),
+  return a(ActionGroup, { class: "selected", label: t151.selected(vms3.length), children: [
+    a("b", { children: t151.selected(vms3.length) }),
     VM_ACTIONS.filter((action2) => isAllowed(action2) && vms3.some((vm) => isAvailable(action2, vm))).map((action2) => a("button", { type: "button", class: action2 === "delete" ? "danger-text" : "", onClick: () => actOnMany(action2, vms3, selector2), children: text2.vmActions.verbs[action2] }, action2)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t147.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t151.clear })
   ] });
 }
 
@@ -13341,22 +13870,22 @@ function UsagePage() {
 }
 
 // src/pages/volumes/deleted.tsx
-var t148 = text2.deletedVms;
+var t152 = text2.deletedVms;
 var TITLE14 = text2.volumes.deleted;
 var POLL_MS11 = 6e4;
-var COLUMNS29 = [
+var COLUMNS30 = [
   { id: "name", name: text2.columns.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: ({ name: name2 }) => name2 },
   { id: "project", name: text2.columns.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
   { id: "size", name: text2.volumes.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "deleted", name: t148.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t148.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t148.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t152.deleted, wide: true, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t152.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t152.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.8,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t148.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t148.purge })
+      a("button", { type: "button", class: "small", onClick: () => undeleteVolume(row), children: t152.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purgeVolume(row), children: t152.purge })
     ] })
   }
 ];
@@ -13369,7 +13898,7 @@ function DeletedVolumes() {
   if (!rows?.length) return null;
   return a("section", { class: "below", children: [
     a("h2", { children: TITLE14 }),
-    a(Table, { secondary: true, name: TITLE14, columns: COLUMNS29, rows, id: ({ id: id2 = "" }) => id2, order: "-deleted" }),
+    a(Table, { secondary: true, name: TITLE14, columns: COLUMNS30, rows, id: ({ id: id2 = "" }) => id2, order: "-deleted" }),
     a(Command, { line: novacron(allProjects("volume list"), [], { deleted: true }) })
   ] });
 }
@@ -13382,16 +13911,16 @@ var VolumeName = ({ volume: { name: name2, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/volumes/page.tsx
-var t149 = text2.volumes;
+var t153 = text2.volumes;
 var c13 = text2.columns;
-var COLUMNS30 = [
+var COLUMNS31 = [
   { id: "name", name: c13.name, share: 2, sortKey: ({ name: name2 = "" }) => name2, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t149.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t149.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/hardware`, children: vm }) },
-  { id: "place", name: t149.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "size", name: t153.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t153.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project: project2 }) => vm && a("a", { href: urlPath`/vms/${project2}/${vm}/hardware`, children: vm }) },
+  { id: "place", name: t153.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c13.project, wide: true, sortKey: ({ project: project2 = "" }) => project2, cell: ({ project: project2 }) => project2 },
-  { id: "actions", name: text2.operations.actions, share: 2.6, cell: (volume) => hasRole("operator") && a(Actions10, { volume }) }
+  { id: "actions", name: text2.operations.actions, share: 2.6, cell: (volume) => volume.memoryOf ? a(MemoryOf, { volume }) : hasRole("operator") && a(Actions10, { volume }) }
 ];
 function openMenu(volume, at) {
   const items = [
@@ -13400,12 +13929,15 @@ function openMenu(volume, at) {
   ];
   openDialog(a(Menu, { title: volume.name ?? "", items, at }));
 }
+function MemoryOf({ volume: { project: project2, memoryOf = "" } }) {
+  return a("a", { href: urlPath`/vms/${project2}/${memoryOf.split("/")[0]}/snapshots`, title: t153.memoryOf(memoryOf), children: t153.showSnapshot });
+}
 function Actions10({ volume }) {
   const guests = vms2.list().filter(({ project: project2 }) => project2 === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t149.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t149.attach }),
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t153.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t153.attach }),
     a("button", { type: "button", class: "small", onClick: () => changeVolume(volume), children: text2.vm.change }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t149.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t153.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete }),
     a(MenuButton, { name: volume.name ?? "", open: (at) => openMenu(volume, at) })
   ] });
 }
@@ -13426,16 +13958,16 @@ function Volumes() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t149.add }),
-        children: t149.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(pools), children: t153.add }),
+        children: t153.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t149.filter }),
+      a(Filter, { label: t153.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS30, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t149.none }) }),
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS31, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t153.none }) }),
     a(DeletedVolumes, {})
   ] });
 }
@@ -13452,11 +13984,11 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t150 = text2.search;
+var t154 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name2, address2, about = t150.page) => ({ key: address2, name: name2, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t150.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t150.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name2, address2, about = t154.page) => ({ key: address2, name: name2, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t154.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vmState(vm), vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t154.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...hasRole("admin") ? ["/access/sign-on", "/audit"] : [], ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
@@ -13468,7 +14000,7 @@ function pages() {
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path15) => page3(text2.pages[path15.split("/").at(-1) ?? ""] ?? path15, path15)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t150.view), key: `view ${view.name}` }))
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t154.view), key: `view ${view.name}` }))
   ].filter(({ address: address2 }) => isGranted(address2));
 }
 function byName(part, withPages) {
@@ -13516,12 +14048,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms2.get(object), kind === "host" && hosts.get(object)];
   if (!address2 || !isGranted(address2)) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t150.within(kind, found.vm || project2), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name2 || object, about: t154.within(kind, found.vm || project2), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t150.synonyms.get(word) ?? word;
+  const id2 = t154.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -13535,7 +14067,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t151 = text2.search;
+var t155 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS4 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -13566,7 +14098,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t151.help : server ? t151.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t155.help : server ? t155.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {
@@ -13631,6 +14163,7 @@ var pages2 = {
   AdvicePage,
   Alerts,
   Audit,
+  BackupFiles,
   BackupsPage,
   Capacity,
   CheckConnection,
