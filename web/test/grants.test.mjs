@@ -94,7 +94,7 @@ for (const project of [undefined, "shop"]) {
 const BUTTONS = {
   view: [],
   exec: [],
-  power: ["Stop", "Reboot", "Pause"],
+  power: ["Stop", "Reboot", "Pause", "Suspend"],
   console: ["Console", "Screen"],
   snapshot: ["Take snapshot", "Delete"],
   backup: ["Back up now"],
