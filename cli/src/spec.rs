@@ -89,7 +89,7 @@ pub struct SpecFlags {
     /// VMs with a higher priority fail over first.
     #[arg(long, value_name = "0-100", value_parser = clap::value_parser!(u32).range(0..=100), help_heading = "Lifetime and failover")]
     failover_priority: Option<u32>,
-    /// Fail over only after this VM; repeat for more. Empty for none.
+    /// Fail over only after this VM; repeat for more. Empty for none. Other starts do not wait.
     #[arg(long, value_name = "VM", help_heading = "Lifetime and failover")]
     failover_after: Vec<String>,
     /// Start the guest, and fail over, only after this VM runs; repeat for more. Empty for none. A VM that is stopped is
@@ -196,6 +196,10 @@ fn set_order(
     const DEFAULT_DELAY_S: u32 = 10;
 
     let default = (!start_after.is_empty()).then_some(DEFAULT_DELAY_S);
+    if !failover_after.is_empty() {
+        spec.start_delay_seconds = spec.start_delay_seconds.and(Some(0));
+    }
+
     let earlier = [failover_after, start_after].concat();
     if !earlier.is_empty() {
         spec.failover_after = earlier;

@@ -1329,12 +1329,19 @@ async function* messages(body) {
   const reader = body.getReader();
   const decoder = new TextDecoder();
   let rest = "";
+  let hasFailed = false;
   for (; ; ) {
     const { done, value } = await reader.read();
     if (done) return;
     const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
-    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5));
+    for (const line of lines) {
+      hasFailed ||= line === "event: error";
+      if (!line.startsWith("data:")) continue;
+      const data = JSON.parse(line.slice(5));
+      if (hasFailed) throw new ApiError(400, data.message);
+      yield data;
+    }
   }
 }
 async function send(method, path, body, signal) {

@@ -5549,7 +5549,9 @@ async function* streamed({ method, path: path15, body }, signal) {
   try {
     const all = messages(await open2());
     for (; ; ) {
-      const next = await all.next().catch(() => void 0);
+      const next = await all.next().catch((error) => {
+        if (error instanceof ApiError) throw error;
+      });
       if (!next || next.done) return;
       restartTimer();
       yield next.value;

@@ -40,7 +40,8 @@ pub fn read(text: &str, stem: &str) -> Result<ForeignVm, Unreadable> {
     let mut vm = read_any(text, stem)?;
 
     // The row about another machine says this too.
-    let is_said = vm.settings.iter().any(|it| it.key == "machine" && !it.is_kept);
+    let is_said =
+        vm.settings.iter().any(|it| it.key == "machine" && it.becomes.contains("other addresses"));
     if !vm.nics.is_empty() && !is_said {
         vm.lose(
             "PCI addresses",

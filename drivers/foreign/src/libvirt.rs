@@ -129,9 +129,8 @@ fn read_cpu(vm: &mut ForeignVm, domain: Element<'_>, purpose: Purpose) {
 fn read_guest(vm: &mut ForeignVm, domain: Element<'_>) {
     let system =
         domain.child("metadata").and_then(|it| it.find("libosinfo")).inspect(|it| it.consume());
-    let system = system
-        .and_then(|it| it.find("os")?.peek("id"))
-        .filter(|it| it.contains("microsoft.com/win"));
+    let named = system.and_then(|it| it.find("os")?.peek("id"));
+    let system = named.filter(|it| it.contains("microsoft.com/win"));
     let features = domain.child("features").map(|it| it.ignore("acpi apic pae vmport smm"));
     let hyperv = features.and_then(|it| it.find("hyperv")).inspect(|it| it.consume());
 
@@ -142,7 +141,14 @@ fn read_guest(vm: &mut ForeignVm, domain: Element<'_>) {
     let is_enlightened = hyperv.is_some_and(|it| {
         it.peek("mode") == Some("passthrough") || it.elements().any(|it| !it.is("vendor_id"))
     });
-    if system.is_some() || is_enlightened {
+    if let Some(other) = named.filter(|_| system.is_none() && is_enlightened) {
+        vm.lose(
+            "hyperv",
+            "",
+            format!("only Windows gets these features, and the guest is {other}; see --os"),
+        )
+        .of(Field::Os);
+    } else if system.is_some() || is_enlightened {
         vm.set_windows(
             if system.is_some() { "libosinfo" } else { "hyperv" },
             system.unwrap_or_default(),

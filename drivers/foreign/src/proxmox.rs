@@ -31,16 +31,24 @@ const CLOUD_INIT: &str = "use --user-data and --network-config for cloud-init";
 const REMEDIES: &[(&str, &str)] = &[
     ("balloon|shares", "the VM always has all of its memory"),
     ("ci|ipconfig|nameserver|searchdomain|sshkeys", CLOUD_INIT),
-    ("hostpci|usb", "offer the device on a host, and add --device"),
-    ("hotplug", "NICs, volumes and USB devices can always be added to a running guest"),
+    ("hostpci", "offer the device on a host, and add --device"),
+    ("usb", "it is left out; for a device of the host, offer that there, and add --device"),
+    (
+        "hotplug",
+        "NICs, volumes and USB devices can always be added to a running guest, and vCPUs and memory to Linux",
+    ),
+    ("rng", "every VM has a source of random numbers, without these options"),
     (
         "lock",
-        "Proxmox VE is working on the VM; wait until it has finished, since its disk may change",
+        "Proxmox VE is working on the VM, so its disk may change; import it once that has finished",
     ),
     ("onboot", "a VM that is meant to run starts with its host"),
-    ("startup", "use --failover-priority and --failover-after for VMs that start elsewhere"),
+    ("startup", "use --start-after and --start-delay"),
     ("tags", "use --label KEY=VALUE"),
-    ("template", "it becomes an ordinary VM; add --stopped, and clone a snapshot of it"),
+    (
+        "template",
+        "it becomes an ordinary VM; keep it stopped, and make an image of it with `image create --from-vm`",
+    ),
     ("unused", "a disk that the VM did not use; its data stays where it is"),
     ("vga", "the screen is a VGA card"),
     ("vmgenid", "it gets a new generation id, as after a restore"),
@@ -177,12 +185,12 @@ fn read_cpu(vm: &mut ForeignVm, config: &Entries) {
 fn read_machine(vm: &mut ForeignVm, config: &Entries) -> Result<(), Unreadable> {
     let machine = Entries::parts("machine", config.take("machine").unwrap_or_default(), "type");
     match machine.take("type").unwrap_or("i440fx") {
-        kind if kind.eq_ignore_ascii_case("q35") => vm.keep("machine", kind, "the same"),
-        kind if kind.to_lowercase().contains("q35") => {
-            vm.lose("machine", kind, "it gets the hosts' version of q35; see --qemu-machine")
-        }
-        kind => vm.lose_machine(kind),
-    };
+        kind if kind.eq_ignore_ascii_case("q35") => _ = vm.keep("machine", kind, "the same"),
+        kind if kind.to_lowercase().contains("q35") => vm
+            .lose("machine", kind, "it gets the hosts' version of q35; see --qemu-machine")
+            .of(Field::Machine),
+        kind => _ = vm.lose_machine(kind),
+    }
     vm.settings.extend(machine.unread(&[]));
 
     if let Some(arch) = config.peek("arch").filter(|it| !it.eq_ignore_ascii_case("x86_64")) {

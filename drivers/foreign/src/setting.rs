@@ -25,6 +25,7 @@ pub enum Field {
     Vcpus,
     Memory,
     Cpu,
+    Machine,
     Firmware,
     Os,
     TimeZone,

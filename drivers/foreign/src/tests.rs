@@ -435,6 +435,10 @@ fn changes_that_need_a_driver_or_alter_the_topology_are_listed() {
                 "lost scsi0 bus=scsi: it becomes virtio; the guest may name it differently, and needs a virtio driver",
             ],
         ),
+        (
+            "machine: pc-q35-6.1\nnet0: virtio=52:54:00:00:00:01,bridge=vmbr0\nusb1: spice".into(),
+            &["lost PCI addresses", "lost usb1=spice: it is left out"],
+        ),
         (ovf("", ""), &["lost CPU CoresPerSocket=1"]),
         (ovf("", "<Machine/>"), &["!lost CPU CoresPerSocket"]),
         (ovf("", property), &["disk 2 Disk (2) :c.vmdk Some(1048576)"]),

@@ -23,7 +23,12 @@ pub(crate) const REMEDIES: &[(&str, &str)] = &[
     ),
     ("sched.|cpuallocation|memoryallocation", "reservations and shares are not taken over"),
     ("guestinfo.", "the guest cannot read it without VMware; use --user-data"),
-    ("pcipassthru|usb", "offer the device on a host, and add --device"),
+    ("pcipassthru|usb.autoconnect", "offer the device on a host, and add --device"),
+    ("usb", "VMware's USB controllers and their emulated devices are left out"),
+    (
+        "cpuhotadd|memoryhotadd|vcpu.hotadd|mem.hotadd",
+        "a running Linux guest can always get more vCPUs and memory, but Windows cannot",
+    ),
     ("svga.", "the screen is one VGA card"),
     ("vm.genid", "it gets a new generation id, as after a restore"),
 ];

@@ -103,9 +103,12 @@ fn copy(source: &Value, target: &mut Value, path: &[String]) {
     };
     match (source.get(step), rest) {
         (Some(value), []) => drop(fields.insert(step.clone(), value.clone())),
-        // A spec without this field keeps its limits, because older clients drop it.
+        // A spec without one of these two fields keeps its value, because older clients drop it.
         (None, []) if step == "diskLimits" && fields.get(step).is_some_and(Value::is_object) => {
             drop(fields.insert(step.clone(), Map::new().into()))
+        }
+        (None, []) if step == "startDelaySeconds" && fields.contains_key(step) => {
+            drop(fields.insert(step.clone(), 0.into()))
         }
         (None, []) => drop(fields.remove(step)),
         (None, _) if !fields.contains_key(step) => {}

@@ -2,6 +2,7 @@
 
 mod empty_lists;
 mod precondition;
+mod stream_error;
 
 use std::{sync::Arc, time::Duration};
 
@@ -144,6 +145,7 @@ pub(super) async fn serve<F: Future<Output = Response>>(
         }
         Err(refusal) => (refusal, Bytes::new()),
     };
+    let response = stream_error::add(uri.path(), response);
     finish_response(expand_error(response, &RequestCopy { verb, uri, body }).await, compress).await
 }
 

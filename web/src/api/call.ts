@@ -233,17 +233,25 @@ export const stream = (path: string, signal: AbortSignal) =>
     return response.body;
   });
 
-/** The messages of an event stream: `data:` lines, each a whole JSON text. */
+/** The messages of an event stream: `data:` lines, each a whole JSON text. Throws an `ApiError` at `event: error`. */
 export async function* messages<T>(body: ReadableStream<Uint8Array>): AsyncGenerator<T> {
   const reader = body.getReader();
   const decoder = new TextDecoder();
   let rest = "";
+  let hasFailed = false;
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;
     const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
-    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5)) as T;
+    for (const line of lines) {
+      hasFailed ||= line === "event: error";
+      if (!line.startsWith("data:")) continue;
+
+      const data: unknown = JSON.parse(line.slice(5));
+      if (hasFailed) throw new ApiError(400, (data as { message: string }).message);
+      yield data as T;
+    }
   }
 }
 

@@ -5,7 +5,7 @@ import { ApiError, type Request, UI_HEADER, messages, renewal, toApiError } from
 const IDLE_TIMEOUT_MS = 60_000;
 
 /**
- * Yields a call's messages. Throws an `ApiError` if the call is refused, and does not retry it. A broken stream just ends,
+ * Yields a call's messages. Throws an `ApiError` if the call is refused or fails, and does not retry it. A broken stream just ends,
  * so the caller must check that it has the last message.
  */
 export async function* streamed<T>({ method, path, body }: Request, signal?: AbortSignal): AsyncGenerator<T> {
@@ -31,7 +31,9 @@ export async function* streamed<T>({ method, path, body }: Request, signal?: Abo
   try {
     const all = messages<T>(await open());
     for (;;) {
-      const next = await all.next().catch(() => undefined);
+      const next = await all.next().catch((error: unknown) => {
+        if (error instanceof ApiError) throw error;
+      });
       if (!next || next.done) return;
       restartTimer();
       yield next.value;

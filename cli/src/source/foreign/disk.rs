@@ -279,7 +279,7 @@ impl Disk {
             && (!expected.boots || is_sized || expected.may_be_smaller);
         let format = Format::detect(&head, &self.extent.tail()?).and_then(|format| match format {
             Some(format) => Ok(format),
-            None if Content::of(&head) == Content::Unknown && (expected.is_container || is_named_container(&file.name)) => {
+            None if Content::of(&head) == Content::Unknown && (expected.is_container || is_named_container(&file.name) && !expected.is_raw) => {
                 Err("is damaged: it lacks the header of its format; copy it again, or if it is a raw disk, name it .raw".to_owned())
             }
             None if is_data => Ok(Format::Raw),

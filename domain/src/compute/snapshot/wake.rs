@@ -177,7 +177,10 @@ impl State {
         let other_volume = volumes.find(|(_, coverage)| *coverage != RollbackCoverage::Restored);
 
         Some(if !changed.is_empty() {
-            format!("its {} changed since; change that back", changed.join(", "))
+            format!(
+                "its {} changed since; change that back",
+                changed.join(", ").replace("_mib", "").replace('_', " ")
+            )
         } else if let Some((volume, _)) = other_volume {
             format!("volume {volume} was attached or detached since; undo that")
         } else if volume.copies.moving.is_some() {

@@ -19,6 +19,7 @@ const DVD_DRIVE: &str = "16";
 const DISK: &str = "17";
 /// SATA, NVMe or VirtIO SCSI. Only the subtype tells them apart.
 const OTHER_CONTROLLER: &str = "20";
+const SERIAL_PORT: &str = "21";
 const GRAPHICS: &str = "24";
 const LOGICAL_DISK: &str = "31";
 
@@ -118,6 +119,7 @@ impl<'a> Reader<'a, '_> {
                 _ = vm.keep(key, "", "an empty CD drive is not needed")
             }
             CD_DRIVE | DVD_DRIVE => vm.lose_cd(key, resource),
+            SERIAL_PORT => _ = vm.lose(key, resource, "the VM has one serial port, which is its console"),
             GRAPHICS => _ = vm.lose(key, subtype, "the screen is a VGA card"),
             _ if format!("{key} {subtype}").to_lowercase().contains("tpm") => {
                 vm.set_new_tpm(key, subtype)

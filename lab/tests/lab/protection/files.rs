@@ -44,6 +44,10 @@ kill-subprocess
 
 const STORE: &str = "novacron secret init; echo secret >password; novacron store create nas $PWD/repository --password-file password";
 
+/// The dashboard's request for a path that does not exist.
+const BROWSE_MISSING: &str = r#"curl -sSk -H "Authorization: Bearer $(jq -r .bearer $NOVACRON_ACCESS)" -H 'Accept: text/event-stream' \
+    "https://$(jq -r '.endpoints[0]' $NOVACRON_ACCESS)/v1/projects/default/backups/db:browse?path=/none""#;
+
 fn guestfish_is_running() -> bool {
     Command::new("pgrep").args(["-f", "novacron-files-"]).output().unwrap().status.success()
 }
@@ -85,6 +89,7 @@ async fn files_come_from_a_backup_without_a_restore() {
         ("novacron backup cp db:/srv .; tar -xOf srv.tar ./synced", 0, &["in xfs"]),
         ("novacron backup cp db:/etc/none .", 4, &["/etc/none"]),
         ("novacron backup ls db:/ --filesystem /dev/sdz", 1, &["/dev/sda2"]),
+        (BROWSE_MISSING, 0, &["event: error", r#""status":"NOT_FOUND""#]),
         ("novacron audit list -o wide", 0, &["read /etc/synced"]),
         (
             "novacron credential create eye --access-out eye.json; novacron backup ls db:/ --access eye.json",

@@ -60,7 +60,7 @@ pub(super) async fn run(session: &Session, export: Export) -> Result<()> {
 
     let appliance = appliance(&vm, &spec, &package);
     let disks = count(appliance.disks.len(), "disk");
-    let left_out = left_out(&spec).join(", ");
+    let left_out = left_out(&spec, package.is_archive()).join(", ");
     let files = package.finish(appliance.descriptor(), settings(&vm, spec)?).await?;
 
     let text = format!("VM {} exported to {}, with {disks}", vm.name, export.target.display());
@@ -160,7 +160,7 @@ fn appliance(vm: &v1::Vm, spec: &v1::VmSpec, package: &Package) -> Appliance {
     }
 }
 
-fn left_out(spec: &v1::VmSpec) -> Vec<&'static str> {
+fn left_out(spec: &v1::VmSpec, is_archive: bool) -> Vec<&'static str> {
     let all = [
         ("snapshots", true),
         ("cloud-init data", true),
@@ -168,6 +168,10 @@ fn left_out(spec: &v1::VmSpec) -> Vec<&'static str> {
         ("the TPM and its keys", spec.tpm),
         ("CDs", !spec.cdroms.is_empty()),
         ("devices of the host", !spec.devices.is_empty()),
+        (
+            "and the settings that only a directory keeps, such as the CPU model, labels and rules",
+            is_archive,
+        ),
     ];
     all.into_iter().filter_map(|(what, has_it)| has_it.then_some(what)).collect()
 }

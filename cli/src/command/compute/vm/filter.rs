@@ -15,6 +15,7 @@ const FIELDS: &[&str] = &[
     "created_at",
     "etag",
     "adopted",
+    "suspended",
     "cost_micros_per_hour",
     "misplacement",
     "macs",

@@ -75,6 +75,10 @@ impl Package {
         })
     }
 
+    pub(super) const fn is_archive(&self) -> bool {
+        self.is_archive
+    }
+
     pub(super) fn disks(&self) -> &[ApplianceDisk] {
         &self.disks
     }

@@ -157,7 +157,14 @@ fn best_matches(file: &Path, disks: &[Disk], taken: &[usize]) -> Vec<usize> {
 
 fn search(import: &Import, configuration: &Configuration, disk: &Disk) -> Option<DiskFile> {
     let beside = &configuration.file.folder;
-    let Some(storage) = &disk.storage else { return beside.find(&disk.path) };
+    let Some(storage) = &disk.storage else {
+        // A path that leaves the folder is not followed, but the file may have been copied there.
+        return beside.find(if disk.path.starts_with("../") {
+            disk.file_name()
+        } else {
+            &disk.path
+        });
+    };
     let path = &disk.path;
     let name = disk.file_name();
 

@@ -143,6 +143,7 @@ fn each_file_fills_one_disk() {
          <source protocol='rbd' name='vms/a'/><target dev='vda'/></disk></devices></domain>",
     );
     folder.write("no-memory.ovf", ovf("d").replace("<ResourceType>4<", "<ResourceType>1<"));
+    folder.write("moved.ovf", ovf("../disks/four.raw"));
     folder.write("four.raw", content(4, 3));
     for name in [
         "twins/ssd/vm-100-disk-0",
@@ -171,6 +172,7 @@ fn each_file_fills_one_disk() {
         ("@101.conf --storage=local=@btrfs", Ok(&[boot])),
         ("@101.conf --storage=local=@a", Err("/a; check --storage")),
         ("@ceph.xml", Err("it is in Ceph")),
+        ("@moved.ovf", Ok(&[&content(4, 3)])),
         ("@no-memory.ovf @four.raw", Err("choose a size with --memory")),
         ("@no-memory.ovf @four.raw --memory 1G", Ok(&[&content(4, 3)])),
         (

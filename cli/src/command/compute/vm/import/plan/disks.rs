@@ -218,8 +218,11 @@ impl Plan {
 
     fn read_variables(&mut self, opener: &Opener<'_>, disk: &foreign::Disk, file: Found) {
         let key = &disk.key;
+        // Unless the configuration leaves it open, variables fit only the firmware that they were made for.
+        let is_open = self.foreign.settings.iter().any(|it| it.key == "Secure Boot")
+            && self.spec.firmware.starts_with("uefi");
         let read = match file {
-            _ if self.spec.firmware != self.foreign.spec.firmware.as_str() => {
+            _ if self.spec.firmware != self.foreign.spec.firmware.as_str() && !is_open => {
                 Err("they are for its old firmware".to_owned())
             }
             _ if opener.context.way == Way::InPool => Err("only a copy brings them".to_owned()),
@@ -334,7 +337,9 @@ fn to_mib(bytes: Option<u64>) -> u32 {
 fn damage(disk: &foreign::Disk, error: &anyhow::Error) -> String {
     let key = &disk.key;
     let text = format!("the disk {key}: {error:#}");
-    if text.contains("`qemu-img convert") {
+    if text.contains("name it .raw") {
+        format!("{text}, and give it as '{key}=FILE'")
+    } else if text.contains("`qemu-img convert") {
         format!("{text} in its directory, and give the result as '{key}=FILE'")
     } else {
         text

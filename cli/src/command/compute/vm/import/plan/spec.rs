@@ -14,10 +14,11 @@ use crate::exit::Exit;
 type Show = fn(&v1::VmSpec) -> String;
 
 /// The options that replace a setting, and their values in a spec.
-const OPTIONS: [(Field, &str, Show); 10] = [
+const OPTIONS: [(Field, &str, Show); 11] = [
     (Field::Vcpus, "vcpus", |it| it.vcpus.to_string()),
     (Field::Memory, "memory", |it| format!("{} MiB", it.memory_mib)),
     (Field::Cpu, "cpu", |it| it.cpu.clone()),
+    (Field::Machine, "qemu-machine", |it| it.machine_type.clone()),
     (Field::Firmware, "firmware", |it| {
         if it.firmware.is_empty() { "bios" } else { &it.firmware }.to_owned()
     }),
