@@ -12,7 +12,9 @@ pub(crate) mod ssh_keys;
 pub(crate) mod user_data;
 
 pub(crate) use crate::unit::parse_mib;
-pub(crate) use labels::{change_labels, change_selector, read_labels, read_selector};
+pub(crate) use labels::{
+    change_labels, change_selector, read_labels, read_selector, with_tag_value,
+};
 
 use anyhow::Result;
 use clap::Args;
@@ -92,8 +94,8 @@ pub struct SpecFlags {
     /// Fail over only after this VM; repeat for more. Empty for none. Other starts do not wait.
     #[arg(long, value_name = "VM", help_heading = "Lifetime and failover")]
     failover_after: Vec<String>,
-    /// Start the guest, and fail over, only after this VM runs; repeat for more. Empty for none. A VM that is stopped is
-    /// not waited for.
+    /// Start the guest, and fail over, only after this VM runs; repeat for more. Empty for none. A VM that stays stopped
+    /// is not waited for.
     #[arg(
         long,
         value_name = "VM",

@@ -124,10 +124,12 @@ impl Payload {
         })
     }
 
-    /// Returns the subject line of a mail. It names the first alert that fires, which is the most severe.
+    /// Returns the subject line of a mail. It names the most severe alert that fires.
     pub(crate) fn mail_subject(&self) -> String {
-        let firing = self.alerts.iter().find(|(alert, _)| alert.state == AlertState::Firing);
-        let Some((first, _)) = firing.or(self.alerts.first()) else { return String::new() };
+        let rank = |alert: &Alert| (alert.state == AlertState::Firing, alert.severity);
+        let Some((first, _)) = self.alerts.iter().rev().max_by_key(|(alert, _)| rank(alert)) else {
+            return String::new();
+        };
         let more = match self.alerts.len() - 1 {
             0 => String::new(),
             more => format!(", and {more} more"),
@@ -246,6 +248,16 @@ mod tests {
         let text = Payload { cluster: "dev".to_owned(), alerts }.for_chats();
         assert!(text.len() <= 2_000 && text.contains("and 94 more"), "{text}");
         assert!(!text.contains("@everyone") && !text.contains("<!"), "{text}");
+    }
+
+    #[test]
+    fn subject_names_the_most_severe_alert() {
+        use domain::alert::Severity::{Critical, Info, Warning};
+
+        let alerts = [Info, Critical, Warning]
+            .map(|severity| (Alert { severity, ..test_alert("dev", 1) }, String::new()));
+        let subject = Payload { cluster: "dev".to_owned(), alerts: alerts.into() }.mail_subject();
+        assert!(subject.starts_with("[dev] critical"), "{subject}");
     }
 
     #[test]

@@ -63,6 +63,12 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
     match verb {
         Verb::Add { name, file } => {
             ensure!(is_name(&name), "{name:?} is not a name: use letters, digits and '-'");
+            let is_link = file.to_string_lossy().contains("#invitation=");
+            ensure!(
+                !is_link,
+                "that is an invitation; open it in a browser, and give the access file that the page offers"
+            );
+
             let text =
                 read_text(&file).with_context(|| format!("cannot read {}", file.display()))?;
             let _: Access = serde_json::from_str(&text)

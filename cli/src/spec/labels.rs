@@ -40,7 +40,18 @@ pub(crate) fn change_labels(texts: &[String], labels: &mut Labels) -> Result<()>
 
 /// Adds labels that an object must all have.
 pub(crate) fn read_selector(texts: &[String], labels: &mut Labels) -> Result<()> {
-    read_labels(&split_selector(texts)?, labels)
+    let texts: Vec<_> = texts.iter().map(|text| with_tag_value(text)).collect();
+    read_labels(&split_selector(&texts)?, labels)
+}
+
+/// Spells a tag out: `prod` is `prod=true`. Other text is returned as it is.
+pub(crate) fn with_tag_value(text: &str) -> String {
+    let is_word = text.chars().all(|it| it.is_ascii_alphanumeric() || "._-/".contains(it));
+    if is_word && !text.is_empty() && !text.ends_with('-') {
+        format!("{text}=true")
+    } else {
+        text.to_owned()
+    }
 }
 
 /// Like [`change_labels`], for labels that an object must all have.
@@ -79,7 +90,8 @@ mod tests {
 
     #[test]
     fn selector_has_one_value_for_each_key() {
-        let table: [(&[&str], Option<&str>); 8] = [
+        let table: [(&[&str], Option<&str>); 9] = [
+            (&["prod"], Some("prod:true")),
             (&["tier=gold", "app=db"], Some("app:db tier:gold")),
             (&["tier=gold, app=db"], Some("app:db tier:gold")),
             (&["tier=gold AND app=db"], Some("app:db tier:gold")),

@@ -24,6 +24,8 @@ pub const INVITATION_TTL_MS: u64 = 7 * 24 * 3_600 * 1_000;
 pub const START_DELAY_S_MAX: u32 = 3_600;
 /// How long a start waits for other VMs that should run but do not, milliseconds.
 pub const START_ORDER_WAIT_MS: u64 = 300_000;
+/// How long a start waits for that of an earlier VM which is stopped.
+pub const START_TOGETHER_MS: u64 = 5_000;
 /// VMs that one VM may name in `failover_after`.
 pub const FAILOVER_AFTER_MAX: usize = 16;
 /// Storage pools of one host.

@@ -335,6 +335,8 @@ features! {
         SavedMemory,
         /// A guest's start can wait for other VMs.
         StartDelays,
+        /// A stop or a suspend is done once its guest is known to have ended with its host.
+        StopsOnLostHosts,
         /// The reason why a VM was unplaceable counts only while it needs a host.
         StalePlacementFailures,
         /// A shutdown records the hosts' boots at once, starts no guest, and gives each guest its whole time.

@@ -43,10 +43,15 @@ pub fn rule(rule: &Rule) -> v1::AlertRule {
 /// An alert as the API shows it at this wall time.
 #[must_use]
 pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
+    // The VM may have been renamed since the alert began.
+    let vm =
+        if let domain::alert::Subject::Vm(id) = alert.subject { state.vms.get(&id) } else { None };
+    let vm = vm.filter(|vm| alert.project.as_ref() == Some(&vm.project));
+
     v1::Alert {
         rule: alert.rule.to_string(),
         of: alert.subject.kind().to_owned(),
-        name: alert.name.clone(),
+        name: vm.map_or_else(|| alert.name.clone(), |vm| vm.name.to_string()),
         project: name_or_empty(alert.project.as_ref()),
         state: alert.state.as_str().to_owned(),
         severity: alert.severity.as_str().to_owned(),

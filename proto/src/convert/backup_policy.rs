@@ -22,7 +22,7 @@ const DAY_S: u32 = 86_400;
 /// Counts the VMs to which each policy applies.
 #[must_use]
 pub fn vm_counts(state: &State) -> BTreeMap<&Name, u64> {
-    let vms = state.vms.values().filter(|vm| !vm.deleting);
+    let vms = state.vms.values().filter(|vm| !vm.deleting && !vm.keeps_no_data(state));
     let policies = vms.flat_map(|vm| {
         [state.backup_policy_of(vm), state.snapshot_policy_of(vm), state.replica_policy_of(vm)]
     });

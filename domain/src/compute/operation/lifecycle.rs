@@ -9,7 +9,7 @@ use super::{Kind, Operation, Status, job, kind, parent, step, stuck};
 use crate::{
     Draft, Feature, State, disk, hooks,
     id::{OperationId, VmId},
-    instance::{EndReason, Phase as InstancePhase},
+    instance::{EndReason, Instance, Phase as InstancePhase},
     limit, migration,
     reconcile::Effect,
     setting::Key,
@@ -54,7 +54,13 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
         }
     } else if (operation.kind.definition().is_goal_reached)(&operation, &vm, &instance) {
+        let was_off =
+            operation.accepted_revision == draft.revision() && state.has(Feature::PlainWords);
         let message = match (operation.kind, instance.ended) {
+            (Kind::Stop | Kind::Kill, _) if vm.wake.is_some() => {
+                "it stays suspended; see --discard-memory"
+            }
+            (Kind::Stop, _) if was_off => "",
             (Kind::Stop, Some(EndReason::Shutdown)) if state.has(Feature::PlainWords) => {
                 "clean shutdown"
             }
@@ -66,6 +72,8 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         };
         let message = message.to_owned();
         end(draft, operation.id, Status::Done, message);
+    } else if is_done_by_host_loss(state, &operation, &vm, &instance) {
+        end(draft, operation.id, Status::Done, "the guest has ended with its host".to_owned());
     } else if instance.phase == InstancePhase::Failed && !vm.deleting && !is_detach {
         let message = instance.failure.clone().unwrap_or_default();
         end(draft, operation.id, Status::Stuck, message);
@@ -78,6 +86,25 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             draft.put(step.into_iter().fold(next, |next, step| next.at_step(step, wall_ms)));
         }
     }
+}
+
+/// Whether an operation only waits for the end of a guest that has ended with its host. It would otherwise keep the VM
+/// from being started elsewhere.
+fn is_done_by_host_loss(
+    state: &State,
+    operation: &Operation,
+    vm: &Vm,
+    instance: &Instance,
+) -> bool {
+    let is_suspend = operation.kind == Kind::Snapshot
+        && vm.wake.is_some()
+        && instance.changes >= operation.changes;
+
+    (is_suspend || matches!(operation.kind, Kind::Stop | Kind::Kill))
+        && state.has(Feature::StopsOnLostHosts)
+        && vm::has_ended(state, instance)
+        && state.secondary_of(vm.id).is_none()
+        && !state.may_run_elsewhere(instance)
 }
 
 /// Ends a move once the host has applied the disks' new location. Rolls it back if the instance has failed, unless it

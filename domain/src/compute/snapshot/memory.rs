@@ -49,6 +49,11 @@ pub(super) fn save(
 ) -> Result<(), Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
     let suspends = name.is_none();
+    if suspends && vm.wake.is_some() && vm.desired != Desired::Running && vm.operation.is_none() {
+        draft.reply_object("vm", id);
+        return Ok(());
+    }
+
     draft.state().ensure_allowed(&vm, if suspends { Act::Suspend } else { Act::SaveMemory })?;
     let host = running_instance(draft.state(), &vm)?.host;
 

@@ -13,6 +13,7 @@ use crate::{
     disk::Layer,
     host::{Capability, Host},
     id::{VmId, VolumeId},
+    instance::{Instance, Phase},
     reconcile::Effect,
     rejected::{Reason, Rejected},
     vm::{self, CPU_HOST, Desired, FIELDS, TakesEffect, Vm},
@@ -117,8 +118,9 @@ fn is_over(state: &State, vm: &Vm, wake: Wake) -> bool {
 
     // The old guest is still in memory before a rollback, and until a suspend has ended it.
     let is_old_guest = vm.rollback.is_some() || vm.desired == Desired::Killed;
-    let has_run =
-        state.instance_of(vm.id).is_some_and(|it| it.phase.is_in_memory()) && !is_old_guest;
+    // A host that was lost during a suspend has last reported a paused guest.
+    let runs = |it: &Instance| it.phase.is_in_memory() && it.phase != Phase::Paused;
+    let has_run = state.instance_of(vm.id).is_some_and(|it| runs(it)) && !is_old_guest;
 
     let has_other_disks = vm.rollback.is_some_and(|rollback| rollback.layer != wake.layer)
         || vm.is_passive()
@@ -186,7 +188,9 @@ impl State {
         } else if volume.copies.moving.is_some() {
             format!("volume {name}, which has the memory, is being moved; wait for that")
         } else if volume.host_refusal(host).is_some() || !host.supports(Capability::SavedMemory) {
-            format!("its host cannot read volume {name}, which has the memory; migrate the VM back")
+            format!(
+                "its host cannot read volume {name}, which has the memory; migrate the VM back to the host that `novacron volume get {name}` shows"
+            )
         } else if vm.spec.cpu == CPU_HOST && snapshot.memory?.host != host.id {
             "its guest used the CPU of another host; migrate the VM back".to_owned()
         } else {

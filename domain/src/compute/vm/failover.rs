@@ -348,6 +348,10 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         };
         return Some(format!("{}; {stay_message}", loss_message(host)));
     }
+    if vm.wake.is_some() && instance.phase.is_powered_off() && vm.desired != Desired::Running {
+        return Some(format!("host {} is unreachable; the guest was suspended before", host.name));
+    }
+
     let missing = match (host.fencing(), vm.spec.failover) {
         (_, Failover::Stay) => "the VM's failover is stay, so its guest may still be running there",
         _ if state.is_far(host.node) => "it is far, so its guests run on if only the line is cut",

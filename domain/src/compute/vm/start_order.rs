@@ -15,7 +15,7 @@ impl State {
         let earlier =
             vm.spec.failover_after.iter().filter_map(|name| self.vm_named(&vm.project, name));
         let mut earlier =
-            earlier.map(|other| &**other).filter(|other| other.id != vm.id && should_run(other));
+            earlier.map(|other| &**other).filter(|other| other.id != vm.id && !other.deleting);
         earlier.find(|other| self.now_ms < self.wait_end_ms(vm, other))
     }
 
@@ -26,7 +26,10 @@ impl State {
         let runs = instance.is_some_and(|it| it.phase == Phase::Running)
             && !is_down_with_host(self, other);
 
-        if runs {
+        if !should_run(other) {
+            // VMs that are started together are accepted one after the other.
+            vm.desired_since_ms + limit::START_TOGETHER_MS
+        } else if runs {
             other.restarts.started_ms + u64::from(vm.spec.start_delay_s) * 1_000
         } else if other.spec.start_delay_s > 0 && self.is_in_delay(other) {
             u64::MAX

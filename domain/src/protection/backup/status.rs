@@ -138,12 +138,18 @@ fn exemption(state: &State, vm: &Vm) -> Option<String> {
         Some(reason) => reason,
         None if vm.deleting => "it is being deleted",
         None if vm.project == canary_name() => "it is a canary",
-        None if vm.keeps_no_data(state) => {
+        None if vm.keeps_no_data(state) && unprotected_volume(state, vm).is_none() => {
             "it is recreated from its image when its host is lost, so it keeps no data"
         }
         None => return None,
     };
     Some(reason.to_owned())
+}
+
+/// A volume whose VM takes no backups, because its own disks come from its image.
+fn unprotected_volume<'a>(state: &'a State, vm: &Vm) -> Option<&'a Name> {
+    let mut volumes = state.volumes_of(vm.id).filter(|_| vm.keeps_no_data(state));
+    volumes.find(|volume| !volume.read_only).map(|volume| &volume.name)
 }
 
 /// Without a backup, the age counts from when the VM or its policy was created. A date in the future counts as an age
@@ -160,6 +166,13 @@ fn coverage(
     policy: Option<&BackupPolicy>,
     newest: Option<&Backup>,
 ) -> (Coverage, String) {
+    if let Some(volume) = unprotected_volume(state, vm) {
+        let message = format!(
+            "its volume {volume} gets no backup while its failover is rebuild; set that to stay or restart"
+        );
+        return (Coverage::Missing, message);
+    }
+
     let age_ms = newest.map(|row| state.last_wall_ms.abs_diff(row.manifest.taken_wall_ms));
     let is_in_time = match policy {
         Some(policy) => !is_overdue(state, vm, policy, newest),

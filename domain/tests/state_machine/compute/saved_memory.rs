@@ -3,7 +3,7 @@
 use novacron_domain::{
     disk::MemoryUse,
     envelope::Command,
-    host::Capability,
+    host::{Capability, HostCommand},
     id::OperationId,
     instance::{Action, EndReason, InstanceCommand, ObservedState, Report},
     operation::Status,
@@ -120,6 +120,26 @@ fn suspended_guest_continues_once_and_its_memory_is_then_deleted() {
 
     report_done(&mut world, ObservedState::Running);
     assert_eq!((purpose(&world), has_memory(&world)), (None, false));
+}
+
+#[test]
+fn suspend_ends_with_a_host_that_dies_after_it_has_saved_the_memory() {
+    let mut world = running();
+    let suspend = |operation| {
+        Command::Snapshot(SnapshotCommand::Suspend { vm: id(1), volume: id(9), operation })
+    };
+    let operation = send(&mut world, suspend).unwrap();
+    report_saved(&mut world, ObservedState::Paused);
+
+    (0..3).for_each(|_| world.tick(60_000));
+    assert!(!world.state.operations[&operation].status.is_final());
+    world
+        .apply_as_admin(Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) }))
+        .unwrap();
+    assert_eq!(world.state.operations[&operation].status, Status::Done);
+
+    start(&mut world).unwrap();
+    assert_eq!(purpose(&world), Some(MemoryUse::Wake));
 }
 
 #[test]

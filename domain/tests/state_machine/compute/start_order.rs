@@ -52,6 +52,8 @@ fn wait_ends_if_the_other_is_stopped_or_never_comes_up() {
     stopped
         .apply_as_admin(Command::Vm(VmCommand::Stop { vm: id(1), force: true, operation: id(900) }))
         .unwrap();
+    assert!(waits(&stopped), "the other may be started in the next request");
+    stopped.tick(limit::START_TOGETHER_MS);
     assert!(!waits(&stopped));
 
     for mut world in [prepared(&[]), prepared(&["vm2"])] {

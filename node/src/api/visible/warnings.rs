@@ -41,6 +41,7 @@ impl CallerView {
             return restart
                 .into_iter()
                 .chain(managed(old, new))
+                .chain(unknown_earlier_vm(self.state(), Some(old), new))
                 .chain(copies.unwrap_or_default())
                 .collect();
         }
@@ -59,11 +60,15 @@ impl CallerView {
             return rented_host::of_change(before, self.state(), new);
         }
 
-        let warning = if let Change::VmGroup(Row::Put(new)) = change {
+        let warning = if let Change::Vm(Row::Put(new)) = change {
+            unknown_earlier_vm(self.state(), None, new).filter(|_| self.sees_row(&**new))
+        } else if let Change::VmGroup(Row::Put(new)) = change {
             self.rollout(before, new)
         } else if let Change::Operation(Row::Put(new)) = change {
             let reset = || rented_host::reset(before, new).filter(|_| self.sees_cluster());
-            self.lost_writes(before, new).or_else(reset)
+            self.lost_writes(before, new)
+                .or_else(reset)
+                .or_else(|| self.stranded_memory(before, new))
         } else if let Change::Provider(Row::Put(new)) = change {
             rented_host::new_trust(before, new).filter(|_| self.sees_row(&**new))
         } else if let Change::BackupStore(Row::Put(new)) = change {
@@ -126,7 +131,13 @@ impl CallerView {
         let disks = self.fate_of_disks(vm, operation).map(|(what, fate)| about(&**vm, what, fate));
         let reboots =
             [Kind::Rebuild, Kind::Rollback].contains(&operation.kind) && has_guest(before, vm);
-        let reboot = format!("the guest of VM {} is powered off", vm.name);
+        let wakes = self.state().vms.get(&vm.id).is_some_and(|vm| vm.wake.is_some());
+        let fate = if wakes {
+            "loses its present memory, and gets that of the snapshot"
+        } else {
+            "is powered off"
+        };
+        let reboot = format!("the guest of VM {} {fate}", vm.name);
         disks.into_iter().chain(reboots.then(|| about(&**vm, "reboot", reboot))).collect()
     }
 
@@ -245,6 +256,22 @@ impl CallerView {
             .then(|| about(vm, "lost_writes", message))
     }
 
+    /// Warns of a migration or a move of disks that leaves a snapshot's memory on the VM's host.
+    fn stranded_memory(&self, before: &State, new: &Operation) -> Option<v1::Warning> {
+        let is_new_move = matches!(new.kind, Kind::Migrate | Kind::Move)
+            && !before.operations.contains_key(&new.id);
+        let vm = self.vm_by_id(new.vm().filter(|_| is_new_move)?)?;
+
+        let mut snapshots = before.snapshots_of(vm.id);
+        let snapshot = snapshots
+            .find(|row| before.memory_of(row).is_some_and(|volume| volume.pool.is_none()))?;
+        let message = format!(
+            "the memory of snapshot {} of VM {} stays on its host, and works only there",
+            snapshot.name, vm.name
+        );
+        Some(about(vm, "kept_disks", message))
+    }
+
     fn rollout(&self, before: &State, new: &VmGroup) -> Option<v1::Warning> {
         let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(new))?;
         if old.template.version == new.template.version {
@@ -353,6 +380,20 @@ fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
         Some(_) | None => return None,
     };
     Some(about(new, "object_lock", message))
+}
+
+/// Warns of a new start order that names no other VM. A manifest may still create it.
+fn unknown_earlier_vm(state: &State, old: Option<&Vm>, new: &Vm) -> Option<v1::Warning> {
+    let is_new = old.is_none_or(|old| old.spec.failover_after != new.spec.failover_after);
+    let mut names = new.spec.failover_after.iter().filter(|_| is_new && new.spec.start_delay_s > 0);
+
+    let name = names
+        .find(|name| state.vm_named(&new.project, name).is_none_or(|other| other.id == new.id))?;
+    let message = format!(
+        "VM {} does not wait for {name}, since its project has no other VM of that name",
+        new.name
+    );
+    Some(about(new, "start_order", message))
 }
 
 fn has_guest(state: &State, vm: &Vm) -> bool {

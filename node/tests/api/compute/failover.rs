@@ -26,6 +26,7 @@ use v1::{
 use crate::{
     compute::migration::{host, schedule_host},
     harness::{Lab, create_vm, get_vm, spec, wait_done},
+    shell::Shell,
 };
 
 pub async fn await_host(
@@ -145,6 +146,12 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let db = get_vm(&client, "db").await.unwrap();
     assert!(db.message.contains("an operator has confirmed that it is off"), "{}", db.message);
     assert!(db.message.contains("novacron vm update db --failover rebuild"), "{}", db.message);
+
+    Shell::new(&lab).check(&[(
+        "vm delete db --dry-run",
+        0,
+        "cannot be undeleted, since its host host-0003 is off",
+    )]);
 
     // The host reboots, and the VMs that waited continue on it.
     lab.cluster.start_node(2).await.unwrap();

@@ -4,7 +4,7 @@ use eventually::blocking::eventually;
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::{harness::Lab, shell::Shell, transports::rest};
+use crate::{harness::Lab, shell::Shell, transports::rest_at};
 
 async fn start() -> (Lab, Shell) {
     let lab = Lab::start(1, 2, 0).await;
@@ -22,9 +22,13 @@ async fn guests_are_suspended_and_rolled_back_with_their_memory() {
         ("snapshot create web live --memory", 0, "taken"),
         ("snapshot list web", 0, "MEMORY"),
         ("volume list", 0, "web/live"),
+        ("vm migrate web --dry-run", 0, "the memory of snapshot live of VM web stays on its host"),
         ("vm attach web web-live-memory", 1, "memory"),
         ("vm suspend web", 0, "VM web suspended"),
-        ("vm list", 0, "suspended"),
+        ("vm suspend web", 0, "VM web suspended"),
+        ("vm stop web", 0, "it stays suspended"),
+        ("vm list -l suspended=true", 0, "suspended"),
+        ("vm delete web --dry-run", 0, "loses its saved memory"),
         ("vm update web --memory 128", 1, "--discard-memory"),
         ("vm resume web", 0, "VM web resumed"),
         ("vm rollback web live", 0, "rolled back"),
@@ -50,7 +54,9 @@ async fn guest_waits_for_the_vm_before_it() {
             "",
         ),
         ("vm get app", 0, "web +3600s"),
-        ("vm start app --timeout 2s", 7, "is not started yet"),
+        ("vm update web --start-after wbe", 0, "does not wait for wbe"),
+        ("vm stop web", 0, ""),
+        ("vm start app web --timeout 7s", 7, "VM app is not started yet"),
         ("vm get app", 0, "it starts after VM web"),
         ("vm stop web", 0, ""),
     ]);
@@ -88,6 +94,21 @@ async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn volume_of_a_vm_that_takes_no_backups_is_reported() {
+    let (lab, shell) = start().await;
+    shell.check(&[
+        ("vm create ci --image tiny --memory 64 --failover rebuild", 0, ""),
+        ("backup-policy set hourly --snapshots --every 1h --keep-last 1", 0, ""),
+        ("backup-policy list -o csv --no-headers --columns vms", 0, "1\n"),
+        ("backup status", 0, "it keeps no data"),
+        ("volume create data --size 16 --pool shared", 0, ""),
+        ("vm attach ci data", 0, ""),
+        ("backup status", 0, "its volume data gets no backup"),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn invitation_gives_its_credential_once() {
     let (lab, shell) = start().await;
     let link = shell.ok("credential create bob --role operator --invite").out;
@@ -104,7 +125,13 @@ async fn invitation_gives_its_credential_once() {
     }
 
     let accept = || {
-        rest(&lab, Method::POST, "/v1/session:accept", Some(json!({ "invitation": invitation })))
+        rest_at(
+            &lab,
+            0,
+            Method::POST,
+            "/v1/session:accept",
+            Some(json!({ "invitation": invitation })),
+        )
     };
     let (_, accepted) = accept().await;
     assert_eq!(accept().await.0, StatusCode::UNAUTHORIZED);

@@ -194,6 +194,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("addition to the kernel command line", format_size(limit::CMDLINE_BYTES_MAX)),
         ("VMs in `failover_after`", format_count(limit::FAILOVER_AFTER_MAX)),
         ("delay of a guest's start", format_time(u64::from(limit::START_DELAY_S_MAX) * 1_000)),
+        ("wait for an earlier VM that is stopped", format_time(limit::START_TOGETHER_MS)),
         ("wait for an earlier VM that does not come up", format_time(limit::START_ORDER_WAIT_MS)),
         ("pause before a crashed guest is restarted", format_time(limit::RESTART_DELAY_MS_MAX)),
         ("running time that resets the pause", format_time(limit::RESTART_BACKOFF_RESET_MS)),

@@ -60,7 +60,7 @@ pub(super) async fn run(session: &Session, export: Export) -> Result<()> {
 
     let appliance = appliance(&vm, &spec, &package);
     let disks = count(appliance.disks.len(), "disk");
-    let left_out = left_out(&spec, package.is_archive()).join(", ");
+    let left_out = left_out(&vm, &spec, package.is_archive()).join(", ");
     let files = package.finish(appliance.descriptor(), settings(&vm, spec)?).await?;
 
     let text = format!("VM {} exported to {}, with {disks}", vm.name, export.target.display());
@@ -106,7 +106,10 @@ async fn download(
     let unready = format!("snapshot {name} is {}, so it cannot be exported", found.state);
     ensure!(found.state == "ready", Exit::Usage(unready));
     for volume in &found.skipped_volumes {
-        eprintln!("warning: volume {} is left out: {}", volume.name, volume.message);
+        eprintln!(
+            "warning: volume {} is left out, since it is not both in the snapshot and attached now",
+            volume.name
+        );
     }
 
     let spec = found.spec.unwrap_or_default();
@@ -160,9 +163,10 @@ fn appliance(vm: &v1::Vm, spec: &v1::VmSpec, package: &Package) -> Appliance {
     }
 }
 
-fn left_out(spec: &v1::VmSpec, is_archive: bool) -> Vec<&'static str> {
+fn left_out(vm: &v1::Vm, spec: &v1::VmSpec, is_archive: bool) -> Vec<&'static str> {
     let all = [
         ("snapshots", true),
+        ("the suspended guest's memory", vm.suspended),
         ("cloud-init data", true),
         ("UEFI variables", spec.firmware.starts_with("uefi")),
         ("the TPM and its keys", spec.tpm),

@@ -1,5 +1,7 @@
 //! Converts what users type after `-l` to the API's filter for VMs, in which labels have the prefix `labels.`.
 
+use crate::spec::with_tag_value;
+
 /// The fields of a VM.
 const FIELDS: &[&str] = &[
     "id",
@@ -29,7 +31,10 @@ const NO_LABELS: &[&str] = &["vcpus", "memory", "image", "pool", "failover", "st
 
 pub(super) fn from_selector(selector: &str) -> String {
     let terms = selector.split(" AND ").map(str::trim);
-    let terms = terms.map(|term| format!("{}{term}", if is_label(term) { "labels." } else { "" }));
+    let terms = terms.map(|term| match with_tag_value(term) {
+        label if is_label(&label) => format!("labels.{label}"),
+        _ => term.to_owned(),
+    });
     terms.collect::<Vec<_>>().join(" AND ")
 }
 
@@ -55,6 +60,7 @@ mod tests {
         for (selector, filter) in [
             ("app=web AND phase=running", Some("labels.app=web AND phase=running")),
             ("app.kubernetes.io/name=web", Some("labels.app.kubernetes.io/name=web")),
+            ("prod AND phase", Some("labels.prod=true AND phase")),
             ("", None),
             ("restartNeeded=true AND spec.vcpus=2 AND labels.a=b", None),
             ("tier!=gold AND tier= AND tier:a=b", None),

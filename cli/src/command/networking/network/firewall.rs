@@ -107,6 +107,7 @@ impl Rule {
 fn selector(option: &str, texts: &[String]) -> Result<BTreeMap<String, String>, String> {
     let mut labels = BTreeMap::new();
     for text in texts.iter().filter(|_| texts != [PROJECT]) {
+        let text = if text == PROJECT { text.clone() } else { crate::spec::with_tag_value(text) };
         let Some((key, value)) = text.split_once('=') else {
             return Err(format!(
                 "{option}: {text:?} is not a label; use KEY=VALUE, or `{PROJECT}` alone for all VMs"

@@ -42,6 +42,7 @@ pub(super) fn move_to(
         name,
         ..old.clone()
     };
+    ensure_networks_exist(draft.state(), &vm)?;
     share_images(draft, &mut vm)?;
     admission::admit(draft.state(), &vm.project, None, &vm.spec, Admitted::Image(vm.image))?;
     project::check_vm_quota(draft.state(), &vm)?;
@@ -107,6 +108,23 @@ fn check_target(draft: &Draft, vm: &Vm, project: &Name, name: &Name) -> Result<(
             "project {project} requires encryption; encrypt the VM's disks and volumes first"
         );
         return Err(Rejected::new(Reason::VmState, message));
+    }
+    Ok(())
+}
+
+fn ensure_networks_exist(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let project = &vm.project;
+    let exists = |name: &Name| state.networks_in(project).any(|network| network.name == *name);
+
+    for nic in &vm.spec.nics {
+        if let Network::Named(name) = &nic.network
+            && !exists(name)
+        {
+            let message = format!(
+                "project {project} has no network {name}; create one like it there, or choose another with --network"
+            );
+            return Err(Rejected::new(Reason::VmState, message));
+        }
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ use domain::{
     State,
     backup_store::BackupStore,
     event::Change,
+    host::Capability,
     network::Address,
     provider::Provider,
     snapshot::{Purpose, Snapshot},
@@ -66,6 +67,25 @@ fn with_vm(state: &State, vm: &Vm) -> Vec<v1::Loss> {
     let mut losses: Vec<_> = volumes.map(|volume| of_volume(state, volume, vm)).collect();
 
     losses.extend(state.external_address_of(vm.id).map(|address| of_address(address, vm)));
+
+    // Everybody expects this of a rented machine, or of a driver that never keeps disks.
+    let dead_host = state
+        .host_of(vm)
+        .filter(|host| host.fencing_evidence().is_some() && host.supports(Capability::Undelete));
+    if let Some(host) = dead_host.filter(|_| state.is_deletion_final(vm)) {
+        let message = format!(
+            "VM {} loses its disks for good, and cannot be undeleted, since its host {} is off",
+            vm.name, host.name
+        );
+        losses.push(loss_of(vm, "undelete", message));
+    }
+    if state.snapshots_of(vm.id).any(|row| state.memory_of(row).is_some()) {
+        losses.push(loss_of(
+            vm,
+            "snapshots",
+            format!("VM {} loses its saved memory for good", vm.name),
+        ));
+    }
     losses
 }
 

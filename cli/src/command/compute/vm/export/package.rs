@@ -61,6 +61,10 @@ impl Package {
 
         // An empty directory may be a mount point, from outside of which nothing can be renamed into it.
         let parent = if is_empty { target } else { directory_of(target) };
+        ensure!(
+            parent.is_dir(),
+            Exit::Usage(format!("{} is not a directory; create it first", parent.display()))
+        );
         let work = tempfile::Builder::new()
             .prefix(PREFIX)
             .permissions(Permissions::from_mode(0o700))
