@@ -75,6 +75,11 @@ pub(crate) fn start_hold(state: &State, vm: &Vm) -> Option<StartHold> {
     is_held.then_some(StartHold::Polled)
 }
 
+/// Whether a feature has a change that the guest gets only at its next start.
+pub(crate) fn waits_for_reboot(state: &State, vm: &Vm) -> bool {
+    vm.addresses.iter().any(|nic| state.awaits_restart(vm, nic))
+}
+
 /// Whether a feature has created a VM from its template, and chosen its failover.
 pub(crate) const fn is_from_template(vm: &Vm) -> bool {
     vm.group.is_some()

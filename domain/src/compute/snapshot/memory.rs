@@ -9,6 +9,7 @@ use crate::{
     Draft, State,
     conflicts::Act,
     disk::{AttachedVolume, Layer, MemoryTask, MemoryUse},
+    hooks,
     host::Capability,
     id::{HostId, OperationId, VmId, VolumeId},
     instance::{Instance, Phase},
@@ -95,7 +96,7 @@ fn running_instance<'a>(state: &'a State, vm: &Vm) -> Result<&'a Instance, Rejec
 
     let is_outdated = instance.is_freshly_adopted()
         || needs_restart(&instance.spec, &vm.spec)
-        || vm.addresses.iter().any(|nic| state.awaits_restart(vm, nic));
+        || hooks::waits_for_reboot(state, vm);
     if is_outdated {
         return Err(refusal(
             "has changes that wait for a reboot, after which its memory would not fit; reboot it first",

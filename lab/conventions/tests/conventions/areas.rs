@@ -73,6 +73,7 @@ const EXCEPTIONS: &str = "
     compute/vm/cancelled_start      restore        a restore that replaces the disks holds the start back
     compute/vm/decide/create        network        a new VM gets its addresses, or is refused
     compute/vm/decide/create        vm_group       a stored field's type
+    compute/vm/decide/move_project  network        a moved VM gets addresses in its new project, or is refused
     compute/vm/evacuate             network        a named target must be able to connect the NICs
     compute/vm/failover             replica        a VM without a pool restarts from its replica
     compute/vm/guest                restore        a guest that ended for a restore has not crashed

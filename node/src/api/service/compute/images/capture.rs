@@ -134,7 +134,7 @@ impl Job {
 
         let delete = SnapshotCommand::Delete { vm: self.vm.id, name: self.snapshot.clone() };
         if let Err(status) = self.api.store.propose(None, Command::Snapshot(delete)).await {
-            tracing::warn!(vm = %self.vm.id, snapshot = %self.snapshot, error = status.message(), "cannot delete the snapshot of an image");
+            tracing::warn!(vm = %self.vm.id, name = %self.snapshot, error = status.message(), "cannot delete the snapshot of an image");
         }
 
         progress.send_modify(|report| {
