@@ -280,6 +280,11 @@ impl State {
         complete().max_by_key(|row| (self.has_begun(row.manifest.layer), row.manifest.layer))
     }
 
+    /// Whether a backup has stayed in a project that its VM has left. The VM's users cannot restore it.
+    pub(crate) fn is_left_behind(&self, row: &Backup, vm: &crate::vm::Vm) -> bool {
+        row.manifest.project != vm.project && self.has(crate::Feature::ProjectMoves)
+    }
+
     /// Whether a time is later than the differences between the nodes' clocks can explain.
     pub(crate) fn is_future(&self, wall_ms: u64) -> bool {
         wall_ms > self.last_wall_ms.saturating_add(limit::CLOCK_SKEW_MS_MAX)

@@ -138,9 +138,8 @@ fn read_guest(vm: &mut ForeignVm, domain: Element<'_>) {
         vm.lose("hyperv vendor_id", vendor, "the guest sees the usual vendor");
     }
     // Linux guests have a vendor id too, to hide the hypervisor from a GPU's driver.
-    let is_enlightened = hyperv.is_some_and(|it| {
-        it.peek("mode") == Some("passthrough") || it.elements().any(|it| !it.is("vendor_id"))
-    });
+    let is_enlightened =
+        hyperv.is_some_and(|it| it.elements().map(|it| it.is("vendor_id")).ne([true]));
     if let Some(other) = named.filter(|_| system.is_none() && is_enlightened) {
         vm.lose(
             "hyperv",

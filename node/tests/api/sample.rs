@@ -68,7 +68,9 @@ impl Sample {
             let vms = self.ok(&all).await;
             let is_settled = |vm: &&str| {
                 vm.contains(",running,") && !vm.contains(",host-0001") && !vm.contains(",host-0002")
+                    // A stopped VM does not fail over, and may be on the host that was killed.
                     || vm.starts_with("staging-2,stopped")
+                    || *vm == "staging-2,unknown,host-0002"
                     || vm.starts_with("mail-before-cloud,passive")
             };
             let others: Vec<&str> = vms.lines().filter(|vm| !is_settled(vm)).collect();

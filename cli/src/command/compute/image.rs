@@ -48,6 +48,7 @@ pub enum ImageVerb {
         novacron image create tiny --kernel vmlinuz --initrd initrd.cpio")]
     Create(Box<Create>),
     /// Show one image.
+    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the image.
         name: String,
@@ -55,6 +56,7 @@ pub enum ImageVerb {
         owner: Owner,
     },
     /// List images.
+    #[command(visible_alias = "ls")]
     List {
         /// List only the images that this project can use.
         #[arg(short, long, value_name = "NAME")]
@@ -64,6 +66,7 @@ pub enum ImageVerb {
     #[command(alias = "catalog")]
     Catalogue(Mirrors),
     /// Delete an image that no VM uses.
+    #[command(visible_alias = "rm")]
     Delete {
         /// The name or id of the image.
         name: String,

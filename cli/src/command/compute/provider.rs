@@ -189,6 +189,10 @@ const COLUMNS: &[Column] = &[
     wide("ENDPOINT", |row| at(row, "endpoint")),
     wide("MESSAGE", |row| at(row, "message")),
     wide("ID", |row| at(row, "id")),
+];
+
+/// These follow the columns of the budget, whose positions scripts know.
+const COST_COLUMNS: &[Column] = &[
     column("WITH DISKS", |row| {
         format_per_hour(number(row, "costMicrosPerHour").parse().unwrap_or(0))
     }),
@@ -266,7 +270,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 }
 
 fn columns() -> Vec<Column> {
-    [COLUMNS, budget::COLUMNS].concat()
+    [COLUMNS, budget::COLUMNS, COST_COLUMNS].concat()
 }
 
 async fn get(session: &Session, name: String) -> Result<v1::Provider> {

@@ -116,12 +116,16 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Update(options) => update::run(session, options).await,
         Verb::Schedule(options) => schedule::run(session, options).await,
         Verb::Start { selection, boot, discard_memory } => {
-            bulk::discard_memory(session, &selection, discard_memory).await?;
-            bulk::apply_to_each(session, selection, boot.map_or(Action::Start, |_| Action::Rescue))
-                .await
+            let action = boot.map_or(Action::Start, |_| Action::Rescue);
+            if discard_memory {
+                bulk::discard_memory(session, &selection, action).await?;
+            }
+            bulk::apply_to_each(session, selection, action).await
         }
         Verb::Stop { selection, force, discard_memory } => {
-            bulk::discard_memory(session, &selection, discard_memory).await?;
+            if discard_memory {
+                bulk::discard_memory(session, &selection, Action::Stop { force }).await?;
+            }
             bulk::apply_to_each(session, selection, Action::Stop { force }).await
         }
         Verb::Reboot { selection, force } => {

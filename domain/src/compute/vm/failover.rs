@@ -244,8 +244,8 @@ fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
     let mut remaining = [active, state.secondary_of(vm.id)].into_iter().flatten();
     if let Some(host) = remaining.find_map(|instance| lost_host(state, instance)) {
         return Some(format!(
-            "host {0} is unreachable; the VM is deleted when the host is back, or once you have checked that the \
-             host is off: novacron host confirm-dead {0}",
+            "host {0} is unreachable; the VM is deleted when the host is back, or for good, also in a pool, once you \
+             have checked that the host is off: novacron host confirm-dead {0}",
             host.name
         ));
     }

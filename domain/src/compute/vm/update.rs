@@ -60,7 +60,11 @@ pub(super) fn update(
         return Ok(());
     }
     check_hardware(draft.state(), &vm, &spec)?;
-    if change.next_start || !growth.is_empty() {
+    // Saved memory fits any failover, and only another one starts a suspended VM of a dead host.
+    let is_harmless = vm.wake.is_some()
+        && draft.state().migration_of(id).is_none()
+        && VmSpec { failover: vm.spec.failover, ..spec.clone() } == *vm.spec;
+    if (change.next_start || !growth.is_empty()) && !is_harmless {
         draft.state().ensure_allowed(&vm, Act::Resize)?;
     }
     if change.next_start {

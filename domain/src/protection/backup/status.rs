@@ -77,7 +77,7 @@ impl State {
     /// Returns how well a VM is backed up.
     #[must_use]
     pub fn backup_status(&self, vm: &Vm) -> BackupStatus {
-        let (policy, newest) = (self.backup_policy_of(vm), self.newest_backup(vm.id));
+        let (policy, newest) = (self.backup_policy_of(vm), self.own_newest_backup(vm));
         let (state, message) = match exemption(self, vm) {
             Some(reason) => (Coverage::Exempt, reason),
             None => coverage(self, vm, policy.map(Arc::as_ref), newest.map(Arc::as_ref)),
@@ -90,6 +90,10 @@ impl State {
             newest: newest.cloned(),
             tested_wall_ms: passed.map(|(_, test)| test.begun_wall_ms),
         }
+    }
+
+    fn own_newest_backup(&self, vm: &Vm) -> Option<&Arc<Backup>> {
+        self.newest_backup(vm.id).filter(|row| !self.is_left_behind(row, vm))
     }
 
     /// Returns a mark for each of the last 14 days in `zone`, oldest first.
@@ -111,7 +115,7 @@ impl State {
     /// Whether a VM's newest backup is older than its policy allows. `None` if it has no policy.
     pub(crate) fn is_backup_overdue(&self, vm: &Vm) -> Option<bool> {
         let policy = self.backup_policy_of(vm).filter(|_| !vm.keeps_no_data(self))?;
-        Some(is_overdue(self, vm, policy, self.newest_backup(vm.id).map(Arc::as_ref)))
+        Some(is_overdue(self, vm, policy, self.own_newest_backup(vm).map(Arc::as_ref)))
     }
 
     /// Describes the VM's last conclusive boot test, if it failed.

@@ -100,7 +100,7 @@ fn attempts_since(state: &State, vm: &Vm, policy: &BackupPolicy, wall_ms: u64) -
         };
         return rows.map(attempt).collect();
     }
-    let rows = state.backups_since(vm.id, wall_ms);
+    let rows = state.backups_since(vm.id, wall_ms).filter(|row| !state.is_left_behind(row, vm));
     let rows = rows.filter(|row| row.manifest.policy.as_ref() == Some(&policy.name));
     let attempt = |row: &Arc<Backup>| Attempt {
         wall_ms: row.manifest.taken_wall_ms,

@@ -253,6 +253,13 @@ impl Walk {
                 must_freeze: false,
                 operation,
             },
+            (2, _)
+                if state.has(novacron_domain::Feature::SavedMemory)
+                    && state.snapshots_of(vm).all(|it| it.memory.is_none())
+                    && at == 1 =>
+            {
+                SnapshotCommand::RollBackDisks { vm, name: snapshot?, operation }
+            }
             (2, _) => SnapshotCommand::RollBack { vm, name: snapshot?, operation },
             (3, _) => SnapshotCommand::Delete { vm, name: snapshot? },
             (4, _) if state.vms.len() < VMS_MAX => {

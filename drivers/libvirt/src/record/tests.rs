@@ -42,12 +42,12 @@ fn fence_only_rises_and_survives_a_restart() {
 fn a_record_of_a_newer_driver_is_refused_and_older_ones_are_read() {
     let directory = tempfile::tempdir().unwrap();
     let (id, records) = (VmId::from_u128(7), Records::open(directory.path()).unwrap());
-    let newer = "has version 8, and this driver supports versions up to 7; install the novacron-driver-libvirt";
+    let newer = "has version 9, and this driver supports versions up to 8; install the novacron-driver-libvirt";
     for (text, refused) in [
         (r#"{"starts":1}"#, ""),
         (r#"{"version":1,"starts":1}"#, ""),
         (r#"{"version":2,"starts":1,"blank":false}"#, ""),
-        (r#"{"version":8,"starts":1,"colour":"red"}"#, newer),
+        (r#"{"version":9,"starts":1,"colour":"red"}"#, newer),
         (r#"{"version":2,"starts":1,"colour":"red"}"#, "is damaged: unknown field `colour`"),
     ] {
         std::fs::write(records.path(id), text).unwrap();

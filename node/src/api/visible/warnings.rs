@@ -5,7 +5,7 @@ mod cloud_migration;
 mod far;
 mod rented_host;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use domain::{
     Registered, State,
@@ -41,7 +41,7 @@ impl CallerView {
             return restart
                 .into_iter()
                 .chain(managed(old, new))
-                .chain(unknown_earlier_vm(self.state(), Some(old), new))
+                .chain(faulty_order(self.state(), Some(old), new))
                 .chain(copies.unwrap_or_default())
                 .collect();
         }
@@ -61,7 +61,7 @@ impl CallerView {
         }
 
         let warning = if let Change::Vm(Row::Put(new)) = change {
-            unknown_earlier_vm(self.state(), None, new).filter(|_| self.sees_row(&**new))
+            faulty_order(self.state(), None, new).filter(|_| self.sees_row(&**new))
         } else if let Change::VmGroup(Row::Put(new)) = change {
             self.rollout(before, new)
         } else if let Change::Operation(Row::Put(new)) = change {
@@ -382,18 +382,30 @@ fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
     Some(about(new, "object_lock", message))
 }
 
-/// Warns of a new start order that names no other VM. A manifest may still create it.
-fn unknown_earlier_vm(state: &State, old: Option<&Vm>, new: &Vm) -> Option<v1::Warning> {
+/// Warns of a new start order that is circular, or names a missing VM. A manifest may still create that.
+fn faulty_order(state: &State, old: Option<&Vm>, new: &Vm) -> Option<v1::Warning> {
     let is_new = old.is_none_or(|old| old.spec.failover_after != new.spec.failover_after);
     let mut names = new.spec.failover_after.iter().filter(|_| is_new && new.spec.start_delay_s > 0);
 
-    let name = names
-        .find(|name| state.vm_named(&new.project, name).is_none_or(|other| other.id == new.id))?;
-    let message = format!(
-        "VM {} does not wait for {name}, since its project has no other VM of that name",
-        new.name
-    );
+    let message = names.find_map(|name| match state.vm_named(&new.project, name) {
+        None => Some(format!("VM {} does not wait for {name}, since its project has no such VM", new.name)),
+        Some(other) => leads_to(state, other, new).then(|| {
+            format!("the start order of VM {} is circular, so a start with {name} can wait five minutes", new.name)
+        }),
+    })?;
     Some(about(new, "start_order", message))
+}
+
+/// Whether a VM is `wanted`, or starts after it through any others.
+fn leads_to(state: &State, first: &Vm, wanted: &Vm) -> bool {
+    let (mut seen, mut open) = (BTreeSet::from([first.id]), vec![first]);
+
+    while let Some(vm) = open.pop() {
+        let earlier =
+            vm.spec.failover_after.iter().filter_map(|name| state.vm_named(&vm.project, name));
+        open.extend(earlier.map(|it| &**it).filter(|it| seen.insert(it.id)));
+    }
+    seen.contains(&wanted.id)
 }
 
 fn has_guest(state: &State, vm: &Vm) -> bool {

@@ -17,7 +17,7 @@ const USER_DATA: &str = "#!/bin/sh\necho hunter2\n";
 fn options_of_a_vm_agree_with_the_state_machine() {
     let vm = Kind::named("vm").unwrap();
     for (field, takes_effect, _) in FIELDS {
-        let name = field.trim_end_matches("_wall_ms");
+        let name = field.trim_end_matches("_wall_ms").replace("delay_s", "delay_seconds");
         let input = &vm.inputs().find(|it| it.name == name).expect(field).input;
         let expected: &[Change] = match takes_effect {
             // It changes by a call of its own.

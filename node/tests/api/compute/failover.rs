@@ -85,9 +85,10 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     for name in ["host-0001", "host-0002"] {
         schedule_host(&client, name, "cordon").await;
     }
-    // All three VMs go to the only uncordoned host: `web` (rebuild), `db` (stay) and `off` (rebuild, but stopped).
+    // All VMs go to the only uncordoned host: `web` (rebuild), `db` and `doomed` (stay), and `off` (rebuild, but stopped).
     let rebuilt = v1::VmSpec { failover: "rebuild".to_owned(), ..spec() };
-    for (name, spec) in [("web", &rebuilt), ("db", &spec()), ("off", &rebuilt)] {
+    for (name, spec) in [("web", &rebuilt), ("db", &spec()), ("off", &rebuilt), ("doomed", &spec())]
+    {
         let outcome = create_vm(&client, name, spec.clone()).await.unwrap();
         assert_eq!(wait_done(&client, &outcome).await.status, "done");
         assert_eq!(get_vm(&client, name).await.unwrap().host, lost);
@@ -132,7 +133,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let capacity = cluster.await.unwrap().capacity.unwrap();
     assert_eq!(
         (capacity.allocated.unwrap().memory_mib, capacity.closed_hosts),
-        (3 * u64::from(spec().memory_mib), 1)
+        (4 * u64::from(spec().memory_mib), 1)
     );
 
     // Neither the VM that stays nor the stopped one fails over.
@@ -141,7 +142,9 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
         assert_eq!((&*vm.phase, &*vm.host), (phase, lost));
     }
     // An admin confirms that the host is off. A VM with the failover policy `stay` still waits for the host.
-    confirm_dead(&client, lost).await.unwrap();
+    Shell::new(&lab).ok("vm delete doomed --async");
+    let losses = confirm_dead(&client, lost).await.unwrap().losses;
+    assert!(losses.iter().any(|it| it.name == "doomed" && it.what == "undelete"), "{losses:?}");
     assert_eq!(await_host(&client, lost, |_| true).await.ended, "person");
     let db = get_vm(&client, "db").await.unwrap();
     assert!(db.message.contains("an operator has confirmed that it is off"), "{}", db.message);

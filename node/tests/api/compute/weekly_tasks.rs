@@ -38,6 +38,10 @@ async fn guests_are_suspended_and_rolled_back_with_their_memory() {
         ("vm update web --vcpus 2", 0, ""),
         ("vm rollback web live", 1, "its vcpus changed since"),
         ("vm rollback web live --discard-memory", 0, "rolled back"),
+        ("vm create db --image tiny --memory 64 --pool shared", 0, ""),
+        ("vm suspend db", 0, ""),
+        ("vm update db --failover restart", 0, "updated"),
+        ("vm get db", 0, "suspended"),
     ]);
     lab.cluster.stop().await;
 }
@@ -55,6 +59,8 @@ async fn guest_waits_for_the_vm_before_it() {
         ),
         ("vm get app", 0, "web +3600s"),
         ("vm update web --start-after wbe", 0, "does not wait for wbe"),
+        ("vm update web --start-after app", 0, "is circular"),
+        ("vm update web --start-after wbe", 0, ""),
         ("vm stop web", 0, ""),
         ("vm start app web --timeout 7s", 7, "VM app is not started yet"),
         ("vm get app", 0, "it starts after VM web"),
@@ -72,6 +78,7 @@ async fn guest_waits_for_the_vm_before_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
     let (lab, shell) = start().await;
+    shell.write("password", "secret");
     shell.check(&[
         ("project create shop --vms 1", 0, ""),
         ("project create full --vms 0", 0, ""),
@@ -79,6 +86,13 @@ async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
         ("volume create data --size 16", 0, ""),
         ("vm attach web data", 0, ""),
         ("snapshot create web one", 0, ""),
+        ("secret init", 0, ""),
+        (
+            &format!("store create nas {} --password-file password", shell.path("nas").display()),
+            0,
+            "",
+        ),
+        ("backup create web", 0, ""),
         ("vm move web --to-project shop", 1, "is not stopped"),
         ("vm stop web", 0, ""),
         ("vm move web --to-project none", 4, "none"),
@@ -86,6 +100,7 @@ async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
         ("vm move web --to-project shop --access ci.json", 6, ""),
         ("vm move web --to-project shop --name www", 0, "VM web moved to project shop"),
         ("vm get web", 4, ""),
+        ("backup status -p shop", 0, "missing"),
         ("volume get data -p shop", 0, "www"),
         ("vm rollback www one -p shop", 0, ""),
         ("vm start www -p shop", 0, "started"),

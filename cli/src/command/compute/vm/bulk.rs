@@ -137,17 +137,15 @@ fn print_error(session: &Session, error: &anyhow::Error) {
     }
 }
 
-/// Gives up the memory of the suspended VMs among the selected ones, if the user wants that.
+/// Gives up the memory of the suspended VMs among the selected ones, unless they would refuse the action that follows.
 pub(super) async fn discard_memory(
     session: &Session,
     selection: &Selection,
-    is_wanted: bool,
+    next: Action<'_>,
 ) -> Result<()> {
-    if !is_wanted {
-        return Ok(());
-    }
-
     for vm in selected_vms(session, selection, true).await?.into_iter().filter(|vm| vm.suspended) {
+        send_action(session, &vm.project, &vm.name, next, true, 0).await?;
+
         let request = v1::VmActionRequest { mutation: None, project: vm.project, vm: vm.id };
         let outcome = change!(session, VmsClient, discard_vm_memory, request).await?;
         session.client.record_revision(outcome.revision);

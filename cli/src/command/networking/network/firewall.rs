@@ -107,10 +107,9 @@ impl Rule {
 fn selector(option: &str, texts: &[String]) -> Result<BTreeMap<String, String>, String> {
     let mut labels = BTreeMap::new();
     for text in texts.iter().filter(|_| texts != [PROJECT]) {
-        let text = if text == PROJECT { text.clone() } else { crate::spec::with_tag_value(text) };
         let Some((key, value)) = text.split_once('=') else {
             return Err(format!(
-                "{option}: {text:?} is not a label; use KEY=VALUE, or `{PROJECT}` alone for all VMs"
+                "{option}: {text:?} is not a label; use KEY=VALUE, TAG=true, or `{PROJECT}` alone for all VMs"
             ));
         };
         if labels.insert(key.to_owned(), value.to_owned()).is_some_and(|other| other != value) {

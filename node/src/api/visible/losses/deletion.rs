@@ -4,7 +4,7 @@ use domain::{
     State,
     backup_store::BackupStore,
     event::Change,
-    host::Capability,
+    host::{Capability, Host},
     network::Address,
     provider::Provider,
     snapshot::{Purpose, Snapshot},
@@ -26,6 +26,12 @@ impl CallerView {
                 Row::Delete(_) => true,
             };
             let old = before.vms.get(&super::key(row));
+            if let Some(old) = old.filter(|old| old.deleting && self.sees_row(&***old)) {
+                return Vec::from_iter(
+                    lost_retention(self.state(), old).filter(|_| kind == Host::KIND),
+                );
+            }
+
             let old = old.filter(|old| is_deleted && !old.deleting && self.sees_row(&***old));
             return old.map(|old| with_vm(before, old)).unwrap_or_default();
         }
@@ -57,6 +63,18 @@ impl CallerView {
         }
         Vec::new()
     }
+}
+
+/// Describes a VM whose deletion was to keep its disks, and no longer does.
+fn lost_retention(after: &State, old: &Vm) -> Option<v1::Loss> {
+    let is_kept = after.vms.get(&old.id).is_some_and(|vm| vm.retention.is_some())
+        || after.deleted_vms.get(&old.id).is_some_and(|row| row.can_be_undeleted());
+
+    let message = format!(
+        "VM {} is being deleted, and now loses its disks for good, also those in a pool",
+        old.name
+    );
+    (old.retention.is_some() && !is_kept).then(|| loss_of(old, "undelete", message))
 }
 
 fn with_vm(state: &State, vm: &Vm) -> Vec<v1::Loss> {

@@ -42,7 +42,9 @@ async fn every_other_call_and_route_is_refused() {
         }
         let mut replies = queue.responses(&lab, &method, &target).await;
         if let Some(call) = Call::from_method(&method).filter(|_| method.is_server_streaming()) {
-            replies.push(call.over_rest(&lab, &queue.bearer, &json!({})).await.1);
+            replies.push(
+                call.over_rest(&lab, &queue.bearer, &target.message(&method.input())).await.1,
+            );
         }
         assert!(!replies.is_empty(), "{name}");
         for reply in replies {

@@ -97,7 +97,7 @@ impl Target {
     }
 
     /// A message that names the target in every possible field. Changes are dry runs.
-    pub(super) fn message(&self, descriptor: &MessageDescriptor) -> Value {
+    pub(crate) fn message(&self, descriptor: &MessageDescriptor) -> Value {
         let mut fields = Map::new();
         for field in descriptor.fields() {
             let is_choice = field.containing_oneof().is_some_and(|one| !one.is_synthetic());
