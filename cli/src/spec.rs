@@ -208,7 +208,7 @@ fn set_order(
         spec.failover_after.retain(|vm| !vm.is_empty());
     }
 
-    // The API takes 0 for no order at all, which is not what somebody means who wants no delay.
+    // A delay of 0 switches the order off in the API, so `--start-delay 0` becomes 1 s.
     let delay_s = delay_s.map(|seconds| seconds.max(1));
     if spec.failover_after.is_empty() {
         let text =

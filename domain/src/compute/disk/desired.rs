@@ -62,7 +62,7 @@ pub struct DesiredDisks {
     /// Another system's images in the VM's pool, which the driver clones instead of creating the VM's own disks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imported: Vec<String>,
-    /// The guest's memory, if it is to be saved or loaded. Only drivers with
+    /// The pending save or load of the guest's memory. Only drivers with
     /// [`Capability::SavedMemory`](crate::host::Capability::SavedMemory) get it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<MemoryTask>,
@@ -105,7 +105,7 @@ pub struct MemoryTask {
     pub purpose: MemoryUse,
 }
 
-/// What a driver does with a guest's memory.
+/// The purpose of a [`MemoryTask`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MemoryUse {

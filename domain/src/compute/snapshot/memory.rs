@@ -26,7 +26,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Memory {
-    /// The volume that has it. It may be missing, for example after an undelete.
+    /// The volume with the memory. An undelete does not bring this volume back.
     pub volume: VolumeId,
     /// The host on which the guest ran.
     pub host: HostId,
@@ -156,7 +156,7 @@ fn finish_saving(
     instance: &Instance,
     (row, memory): (&Snapshot, Memory),
 ) {
-    // A guest that is to be suspended must not have run since.
+    // A suspend is valid only if the guest has stayed paused since the save.
     let is_saved =
         instance.frozen == row.layer && (!memory.suspends || instance.phase == Phase::Paused);
     let volume = draft.state().volumes.get(&memory.volume).filter(|_| is_saved).cloned();

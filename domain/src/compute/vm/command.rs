@@ -200,9 +200,9 @@ pub enum VmCommand {
     Move {
         /// The VM.
         vm: VmId,
-        /// Its new project.
+        /// The target project.
         project: Name,
-        /// Its name there. `None`: its present one.
+        /// The VM's name in the target project. `None` keeps the present name.
         name: Option<Name>,
         /// The network for the NICs that are on networks of its present project. `None`: those of the same names.
         network: Option<Network>,

@@ -27,7 +27,7 @@ impl State {
     ) -> Option<&Credential> {
         let row = self.credentials.get(&id)?;
 
-        // It may have been accepted in the part of the log that a restore has lost.
+        // A restore ends all invitations, since the lost part of the log can contain their acceptance.
         let is_open = wall_ms < row.invited_until_wall_ms && row.revision.epoch() == self.epoch;
         (is_open && row.secret_sha256 == sha256 && row.is_valid(wall_ms)).then_some(&**row)
     }

@@ -59,7 +59,7 @@ impl Package {
         ensure!(is_empty || target.symlink_metadata().is_err(), Exit::Usage(text));
         ensure_qemu_img()?;
 
-        // An empty directory may be a mount point, from outside of which nothing can be renamed into it.
+        // A rename cannot cross file systems, and an empty target can be a mount point.
         let parent = if is_empty { target } else { directory_of(target) };
         ensure!(
             parent.is_dir(),
