@@ -142,6 +142,11 @@ fn read_cpu(vm: &mut ForeignVm, domain: Element<'_>, purpose: Purpose) {
     let model =
         cpu.and_then(|it| it.child("model")).map_or("", |it| it.ignore("@fallback").own_text());
 
+    // A topology is listed among the settings that nothing has read. Without one, each vCPU is a socket.
+    if cpu.and_then(|it| it.find("topology")).is_none() {
+        vm.set_socket("cores per socket", 1);
+    }
+
     let is_hosts = mode.starts_with("host") || mode == "maximum";
     if is_hosts || !matches!(model, "" | "qemu64" | "kvm64") {
         // The host's CPU keeps every feature that the guest had on this host.

@@ -149,9 +149,7 @@ fn read_size(vm: &mut ForeignVm, config: &Entries) -> Result<(), Unreadable> {
     if vcpus < sockets.saturating_mul(cores) {
         vm.lose("vcpus", &vcpus.to_string(), "it gets only the vCPUs that were enabled");
     }
-    if sockets > 1 {
-        vm.lose_sockets("sockets", &sockets.to_string());
-    }
+    vm.set_socket("cores per socket", cores);
 
     // 512 MiB is Proxmox VE's default.
     let value = config.take("memory").unwrap_or("512");

@@ -35,6 +35,8 @@ pub struct ForeignVm {
     pub uuid: String,
     /// Its spec, without NICs and without the disks that have data.
     pub spec: VmSpec,
+    /// The size of its sockets, if the configuration implies one.
+    pub(crate) socket: Option<Socket>,
     /// The disks with data. The guest boots from the first.
     pub disks: Vec<Disk>,
     /// The keys and buses of the disks without data. Their sizes are in the spec.
@@ -47,6 +49,14 @@ pub struct ForeignVm {
     pub settings: Vec<Setting>,
     /// The reasons why it cannot be taken as it is, each with its remedy.
     pub obstacles: Vec<String>,
+}
+
+/// The size of a VM's sockets.
+#[derive(Clone, Debug)]
+pub(crate) struct Socket {
+    /// The setting's name in the configuration.
+    key: String,
+    vcpus: u32,
 }
 
 /// A disk with data.
@@ -159,7 +169,7 @@ impl Bus {
 }
 
 impl ForeignVm {
-    /// The changes that the guest sees in its disks' controllers and its NICs, if the new VM has this spec.
+    /// The changes that the guest sees in its sockets, its disks' controllers and its NICs, if the new VM has this spec.
     #[must_use]
     pub fn device_changes(&self, spec: &VmSpec) -> Vec<Setting> {
         let is_windows = spec.os == Os::Windows;
@@ -217,7 +227,20 @@ impl ForeignVm {
             )
         });
 
-        disks.chain(shifted).chain(nics).collect()
+        self.socket_change(spec).into_iter().chain(disks).chain(shifted).chain(nics).collect()
+    }
+
+    fn socket_change(&self, spec: &VmSpec) -> Option<Setting> {
+        let socket = self.socket.as_ref()?;
+        let (is_same, effect) = match spec.has_one_socket() {
+            true => (socket.vcpus >= self.spec.vcpus, "all vCPUs are cores of one socket"),
+            false => (
+                socket.vcpus.min(self.spec.vcpus) == 1,
+                "each vCPU is a socket; if a license counts those, use --hardware-version 2",
+            ),
+        };
+
+        (!is_same).then(|| Setting::lost(&socket.key, &socket.vcpus.to_string(), effect))
     }
 
     pub(crate) fn new(system: System, name: &str) -> ForeignVm {
@@ -226,6 +249,7 @@ impl ForeignVm {
             name: name.to_owned(),
             uuid: String::new(),
             spec: VmSpec::new(Name::new(EMPTY_IMAGE).expect("the constant is a name"), 0, 0),
+            socket: None,
             disks: Vec::new(),
             empty_disks: Vec::new(),
             variables: None,
@@ -256,6 +280,11 @@ impl ForeignVm {
     pub(crate) fn set_vcpus(&mut self, key: &str, value: &str, vcpus: u32) {
         self.spec.vcpus = vcpus;
         self.keep(key, value, format!("vcpus {vcpus}")).of(Field::Vcpus);
+    }
+
+    /// Records the vCPUs of each socket. 0 leaves them to the hypervisor.
+    pub(crate) fn set_socket(&mut self, key: &str, vcpus: u32) {
+        self.socket = (vcpus > 0).then(|| Socket { key: key.to_owned(), vcpus });
     }
 
     pub(crate) fn set_memory(&mut self, key: &str, value: &str, mib: u32) {
@@ -341,10 +370,6 @@ impl ForeignVm {
             "",
             "the boot disk becomes the first, so disks may get other names in the guest",
         );
-    }
-
-    pub(crate) fn lose_sockets(&mut self, key: &str, value: &str) {
-        self.lose(key, value, "all vCPUs are cores of one socket");
     }
 
     pub(crate) fn lose_cd(&mut self, key: &str, value: &str) {

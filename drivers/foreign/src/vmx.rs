@@ -85,10 +85,7 @@ pub(crate) fn read(text: &str, stem: &str) -> Result<ForeignVm, Unreadable> {
 
     let vcpus = config.number("numvcpus")?.unwrap_or(1);
     vm.set_vcpus("numvcpus", &vcpus.to_string(), vcpus);
-    let cores = config.number("cpuid.coresPerSocket")?.unwrap_or(1);
-    if (1..vcpus).contains(&cores) {
-        vm.lose_sockets("cpuid.coresPerSocket", &cores.to_string());
-    }
+    vm.set_socket("cpuid.coresPerSocket", config.number("cpuid.coresPerSocket")?.unwrap_or(1));
 
     config.take("displayName").inspect(|name| (*name).clone_into(&mut vm.name));
     config.take("uuid.bios").inspect(|uuid| vm.set_uuid("uuid.bios", uuid));

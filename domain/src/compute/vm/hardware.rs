@@ -30,7 +30,7 @@ pub enum HardwareVersion {
     /// Cores instead of sockets, direct I/O on its own thread, a queue for each vCPU, and firmware state that follows
     /// the disks.
     V2 = 2,
-    /// Room for more vCPUs and memory while the guest runs. Since protocol 8.
+    /// Room for more vCPUs and memory while the guest runs, and sockets again. Since protocol 8.
     V3 = 3,
 }
 
@@ -116,6 +116,15 @@ impl VmSpec {
     pub fn has_emulated_nics(&self) -> bool {
         self.disk_bus == DiskBus::Sata
             && (self.hardware_version > HardwareVersion::V1 || self.os == Os::Windows)
+    }
+
+    /// Whether all its vCPUs are cores of one socket. Otherwise each is a socket.
+    ///
+    /// Desktop editions of Windows use at most two sockets. Other guests avoid cores, with which they cannot migrate
+    /// between Debian 12 and 13 (docs/adr/0102).
+    #[must_use]
+    pub fn has_one_socket(&self) -> bool {
+        self.os == Os::Windows || self.hardware_version == HardwareVersion::V2
     }
 
     /// Returns the spec as protocol 6 can store it.

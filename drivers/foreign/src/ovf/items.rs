@@ -176,12 +176,9 @@ impl<'a> Reader<'a, '_> {
 
         // Without it, VMware gives each vCPU a socket, and VirtualBox has one socket.
         let has_one_socket = self.root.search("Machine").next().is_some();
-        let default = if has_one_socket { "" } else { "1" };
-        let cores =
-            Some(item.text("CoresPerSocket")).filter(|it| !it.is_empty()).unwrap_or(default);
-        if cores.parse().is_ok_and(|cores: u32| (1..vcpus).contains(&cores)) {
-            self.vm.lose_sockets(&format!("{key} CoresPerSocket"), cores);
-        }
+        let default = if has_one_socket { vcpus } else { 1 };
+        let cores = item.text("CoresPerSocket").parse().unwrap_or(default);
+        self.vm.set_socket(&format!("{key} CoresPerSocket"), cores);
         Ok(())
     }
 

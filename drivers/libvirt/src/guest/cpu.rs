@@ -6,7 +6,7 @@
 
 mod host;
 
-use domain::vm::{CPU_BASELINE, CPU_DEFAULT, CPU_HOST, HardwareVersion, Os};
+use domain::vm::{CPU_BASELINE, CPU_DEFAULT, CPU_HOST};
 use drivers::{Hardware, LaunchSpec};
 use serde::Serialize;
 
@@ -112,13 +112,12 @@ impl Cpu {
         let spec = &launch.spec;
         let mut cpu = Cpu::without_topology(&spec.cpu, &launch.hardware);
 
-        // Desktop editions of Windows use at most two sockets.
-        let has_cores = spec.hardware_version > HardwareVersion::V1 || spec.os == Os::Windows;
         let room = spec.room();
-        let cores = room.vcpus.unwrap_or(spec.vcpus);
-        cpu.topology = has_cores.then_some(Topology { sockets: 1, cores, threads: 1 });
+        let vcpus = room.vcpus.unwrap_or(spec.vcpus);
+        cpu.topology =
+            spec.has_one_socket().then_some(Topology { sockets: 1, cores: vcpus, threads: 1 });
         cpu.numa = room.memory_mib.map(|_| Numa {
-            cell: Cell { cpus: format!("0-{}", cores - 1), memory: spec.memory_mib, unit: "MiB" },
+            cell: Cell { cpus: format!("0-{}", vcpus - 1), memory: spec.memory_mib, unit: "MiB" },
         });
         cpu.maxphysaddr = has_pci_devices.then(AddressWidth::of_host).flatten();
         cpu

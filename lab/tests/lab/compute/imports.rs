@@ -318,7 +318,9 @@ async fn default_cpu_migrates_both_ways_between_debian_12_and_13() {
     lab.create_db("--pool shared");
     lab.run("vm create big --image tiny --memory 1G --vcpus 2 --nic none --disk 64 --stopped");
     for _ in 0..2 {
-        lab.run("vm migrate big; vm start big; vm stop big --force");
+        lab.run(
+            "vm migrate big; vm start big; vm migrate big; vm migrate big; vm stop big --force",
+        );
     }
 
     for first in ["h2", "h1"] {

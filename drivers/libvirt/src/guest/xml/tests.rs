@@ -142,6 +142,19 @@ fn new_hardware_is_in_the_definition() {
         &["hyperv"],
     );
     check(
+        |spec, _| (spec.hardware_version, spec.vcpus) = (HardwareVersion::V3, 12),
+        &["<vcpu current='12'>32</vcpu>"],
+        &["topology"],
+    );
+    check(
+        |spec, _| {
+            (spec.hardware_version, spec.vcpus) = (HardwareVersion::V3, 12);
+            spec.os = vm::Os::Windows;
+        },
+        &["<topology sockets='1' cores='12' threads='1'/>"],
+        &[],
+    );
+    check(
         |spec, files| (spec.hardware_version, files.has_direct_io) = (HardwareVersion::V2, false),
         &["iothread='1'"],
         &["cache=", "native", "queues"],
