@@ -70,7 +70,9 @@ fn supported_domain_converts_without_lost_settings() {
 fn windows_is_adopted_as_windows() {
     let parts = "<features><hyperv><relaxed state='on'/></hyperv></features>";
     let adoptable = adoptable(Q35, &disk("/a/root.qcow2", "vda", ""), parts);
-    assert_eq!((adoptable.spec.os, adoptable.lost_settings), (domain::vm::Os::Windows, Vec::new()));
+
+    assert_eq!(adoptable.spec.os, domain::vm::Os::Windows);
+    assert_eq!(adoptable.lost_settings, ["cores per socket 1: all vCPUs are cores of one socket"]);
 }
 
 /// Each case is a domain with a disk and one unsupported setting.
