@@ -21,7 +21,7 @@ pub use desired::{AttachedVolume, CloneSource, DesiredDisks, MemoryTask, MemoryU
 pub use files::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
 pub use id::DiskId;
 pub use layer::Layer;
-pub use placement::{disk_refusal, pool_refusal};
+pub use placement::{disk_refusal, disk_wait, pool_refusal};
 pub(crate) use placement::{migration_blocker, record_created, vm_placed};
 pub(crate) use reconcile::{reconcile, release_volumes, request_change};
 pub(crate) use relocate::{

@@ -84,10 +84,18 @@ fn layer_refusal(state: &State, vm: &Vm, source: HostId, host: &Host) -> Option<
     if !host.supports(Capability::MigrateLayers) {
         return Some("unable to receive snapshots and volumes".to_owned());
     }
+    disk_wait(state, vm, host)
+}
+
+/// Returns the [`disk_refusal`] that ends by itself: work on the VM's disks that must finish before they go to this host.
+#[must_use]
+pub fn disk_wait(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     if let Some(clone) = state.clone_in_progress(vm) {
         return Some(format!("waiting until VM {} is cloned", clone.name));
     }
-    let volume = volumes().find(|it| it.second_copy.is_some() || it.has_old_copy_on(host.id))?;
+
+    let mut volumes = state.local_volumes(vm.id, layer_source(state, vm)?);
+    let volume = volumes.find(|it| it.second_copy.is_some() || it.has_old_copy_on(host.id))?;
     Some(format!("waiting until an old copy of volume {} is removed", volume.name))
 }
 

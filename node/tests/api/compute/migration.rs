@@ -4,10 +4,17 @@
 //! 0)` is an in-process cluster of three nodes, each with one host of 1 TiB. `spec()` is a VM with 1 vCPU, 64 MiB and
 //! the image `tiny`.
 
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use client::{Client, Error, v1};
 use domain::{limit, operation::Kind};
+use drivers::{
+    ErrorKind,
+    simulator::{Call, Options, Simulator},
+};
 use eventually::{Wait, eventually};
 use v1::{
     hosts_client::HostsClient, operations_client::OperationsClient,
@@ -17,6 +24,7 @@ use v1::{
 use crate::{
     compute::kinds::request_vm_action,
     harness::{Lab, create_vm, get_vm, spec, wait_done},
+    shell::Shell,
 };
 
 /// Requests a migration. If `host` is empty, the cluster chooses. `priority` is 0 to 100; higher runs first.
@@ -284,5 +292,41 @@ async fn drain_moves_every_vm_that_can_migrate() {
     let left = get_vm(&client, &original_vms[0]).await.unwrap();
     assert_eq!(left.phase, "stopped");
     assert_ne!(left.host, name);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn migration_back_waits_until_the_old_copy_of_a_volume_is_removed() {
+    let drivers: Arc<Mutex<Vec<Arc<Simulator>>>> = Arc::default();
+    let captured = drivers.clone();
+    let hook = move |host: &mut actors::LocalHost| {
+        let driver = Arc::new(Simulator::new(Options::default(), host.boot));
+        (0..1_000).for_each(|_| driver.faults().plan(Call::RemoveVolume, ErrorKind::Transient));
+        host.driver = driver.clone();
+        host.guard = Some(driver.clone());
+        captured.lock().unwrap().push(driver);
+    };
+    let lab = Lab::start_with_hook(1, 2, Arc::new(hook)).await;
+    lab.create_image("tiny").await;
+    let client = lab.client();
+    let shell = Shell::new(&lab);
+
+    shell.ok("vm create web --image tiny --memory 64M");
+    shell.ok("vm update web --add-disk 16M");
+    let home = get_vm(&client, "web").await.unwrap().host;
+    shell.ok("vm migrate web");
+
+    let back = migrate(&client, "web", &home, 0).await.unwrap();
+    eventually(async || {
+        let shown = shell.ok(&format!("operation get {}", back.operation)).out;
+        if shown.contains("waiting until an old copy") { Ok(()) } else { Err(shown) }
+    })
+    .await;
+
+    for driver in drivers.lock().unwrap().iter() {
+        std::mem::take(&mut *driver.faults());
+    }
+    assert_eq!(wait_done(&client, &back).await.status, "done");
+    assert_eq!(get_vm(&client, "web").await.unwrap().host, home);
     lab.cluster.stop().await;
 }

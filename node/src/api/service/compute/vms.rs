@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use domain::{
     Feature, Revision, State,
+    disk::disk_wait,
     envelope::Command,
     host::Host,
     id::{OperationId, VmId},
@@ -398,22 +399,25 @@ impl Api {
 }
 
 /// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Hosts that
-/// are unreachable or stopped for maintenance pass, because they come back by themselves. The state machine reports all
-/// other problems.
+/// are unreachable or stopped for maintenance pass, because they come back by themselves. So does a host for which the
+/// VM's disks are not ready yet. The state machine reports all other problems.
 fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
-    let is_available = to.is_reachable() && state.absence_left_ms(to.id).is_none();
+    let is_available = to.is_reachable()
+        && !state.misses_renewals(to.id)
+        && state.absence_left_ms(to.id).is_none();
     if !is_available || ensure_migratable(state, vm).is_err() {
         return Ok(());
     }
-    let results = planner::place::host_fits(state, vm).into_iter();
-    let mut unfit =
-        results.filter(|it| it.host == to.id && !it.is_current && !it.refusals.is_empty());
-    match unfit.next() {
-        Some(result) => {
-            let reason = result.refusals.join(", ");
-            let message = format!("host {} cannot run VM {}: {reason}", to.name, vm.name);
-            Err(Rejected::new(Reason::HostUnfit, message))
-        }
-        None => Ok(()),
+
+    let mut results = planner::place::host_fits(state, vm).into_iter();
+    let result = results.find(|it| it.host == to.id && !it.is_current);
+    let mut refusals = result.map(|it| it.refusals).unwrap_or_default();
+    let wait = disk_wait(state, vm, to);
+    refusals.retain(|refusal| Some(refusal) != wait.as_ref());
+    if refusals.is_empty() {
+        return Ok(());
     }
+
+    let message = format!("host {} cannot run VM {}: {}", to.name, vm.name, refusals.join(", "));
+    Err(Rejected::new(Reason::HostUnfit, message))
 }
