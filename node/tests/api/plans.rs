@@ -84,6 +84,8 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
     };
     let big = json!({"image": "tiny", "vcpus": 1, "memoryMib": 1 << 21});
     let unprotect = json!({"vm": "safe", "spec": {}, "updateMask": "spec.deletion_protection"});
+    let newest =
+        json!({"vm": "db", "spec": {"hardwareVersion": 3}, "updateMask": "spec.hardware_version"});
     let taken_along = "db disks, db managed, ip vm, kept vm, scratch data";
 
     let cases: Vec<(Calls, Vec<&str>)> = vec![
@@ -105,6 +107,11 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
         ),
         (vec![("RebuildVm", json!({"name": "db"}))], vec!["db disks, db reboot"]),
         (vec![grow("db"), grow("db")], vec!["db managed, db restart_needed", ""]),
+        (vec![("UpdateVm", newest.clone())], vec!["db managed, db restart_needed"]),
+        (
+            vec![grow("db"), ("UpdateVm", newest)],
+            vec!["db managed, db restart_needed", "db managed, db restart_needed, db sockets"],
+        ),
         (
             vec![(
                 "UpdateVmGroup",

@@ -34,6 +34,17 @@ pub enum HardwareVersion {
     V3 = 3,
 }
 
+impl HardwareVersion {
+    /// Whether all vCPUs of a guest with this system are cores of one socket.
+    ///
+    /// Desktop editions of Windows use at most two sockets. Other guests avoid cores, with which they cannot migrate
+    /// between Debian 12 and 13 (docs/adr/0102).
+    #[must_use]
+    pub fn has_one_socket(self, os: Os) -> bool {
+        os == Os::Windows || self == HardwareVersion::V2
+    }
+}
+
 /// The family of a guest's operating system.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -119,12 +130,9 @@ impl VmSpec {
     }
 
     /// Whether all its vCPUs are cores of one socket. Otherwise each is a socket.
-    ///
-    /// Desktop editions of Windows use at most two sockets. Other guests avoid cores, with which they cannot migrate
-    /// between Debian 12 and 13 (docs/adr/0102).
     #[must_use]
     pub fn has_one_socket(&self) -> bool {
-        self.os == Os::Windows || self.hardware_version == HardwareVersion::V2
+        self.hardware_version.has_one_socket(self.os)
     }
 
     /// Returns the spec as protocol 6 can store it.

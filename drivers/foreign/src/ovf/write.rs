@@ -28,6 +28,8 @@ pub struct Appliance {
     pub description: String,
     /// The number of its CPUs.
     pub vcpus: u32,
+    /// How many of them are cores of one socket.
+    pub cores_per_socket: u32,
     /// Its memory, MiB.
     pub memory_mib: u32,
     /// `bios`, `uefi` or `uefi-secure`.
@@ -169,7 +171,8 @@ impl Appliance {
     fn size(&self) -> String {
         let (vcpus, memory) = (self.vcpus.to_string(), self.memory_mib.to_string());
         let cores = format!(
-            "        <vmw:CoresPerSocket ovf:required=\"false\">{vcpus}</vmw:CoresPerSocket>\n      </Item>"
+            "        <vmw:CoresPerSocket ovf:required=\"false\">{}</vmw:CoresPerSocket>\n      </Item>",
+            self.cores_per_socket
         );
 
         let cpus =
@@ -262,6 +265,7 @@ mod tests {
                 name: "web".to_owned(),
                 description: "<b>\"Bücher\" &\nmore\u{1b}".to_owned(),
                 vcpus: 4,
+                cores_per_socket: if is_windows { 4 } else { 1 },
                 memory_mib: 1536,
                 firmware: firmware.to_owned(),
                 is_windows,
@@ -283,6 +287,8 @@ mod tests {
                 (spec.vcpus, spec.memory_mib, spec.os == Os::Windows),
                 (4, 1536, is_windows)
             );
+            let changes = vm.device_changes(spec);
+            assert!(changes.iter().all(|it| !it.key.contains("Socket")), "{changes:?}");
             assert_eq!((spec.firmware.as_str(), spec.disk_bus.as_str()), (firmware, bus));
 
             let found = vm.disks.iter().map(|it| (it.path.clone(), it.size_bytes.unwrap()));

@@ -40,6 +40,7 @@ impl CallerView {
             let copies = (new.deleting && !old.deleting).then(|| self.last_copies(before, new));
             return restart
                 .into_iter()
+                .chain(more_sockets(old, new))
                 .chain(managed(old, new))
                 .chain(faulty_order(self.state(), Some(old), new))
                 .chain(copies.unwrap_or_default())
@@ -428,6 +429,20 @@ fn restart_needed(
     let reason = obstacle.map(|obstacle| format!(": {obstacle}")).unwrap_or_default();
     let message = format!("VM {} needs a restart for this change{reason}", new.name);
     (is_cause && is_needed(after, new)).then(|| about(new, "restart_needed", message))
+}
+
+/// Warns of a guest whose cores become sockets, since some licenses count those.
+fn more_sockets(old: &Vm, new: &Vm) -> Option<v1::Warning> {
+    let count = new.spec.vcpus;
+    let is_split = old.spec.has_one_socket() && !new.spec.has_one_socket() && count > 1;
+
+    is_split.then(|| {
+        let message = format!(
+            "VM {} gets {count} sockets instead of one; if a license counts those, use hardware version 2",
+            new.name
+        );
+        about(new, "sockets", message)
+    })
 }
 
 fn managed(old: &Vm, new: &Vm) -> Option<v1::Warning> {

@@ -43,6 +43,22 @@ pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
     }
 }
 
+/// Whether all vCPUs of a VM with this spec are cores of one socket.
+#[must_use]
+pub fn has_one_socket(spec: &v1::VmSpec) -> bool {
+    let os = read_os("spec.os", &spec.os).unwrap_or_default();
+    read_version(spec.hardware_version).is_ok_and(|version| version.has_one_socket(os))
+}
+
+fn read_version(number: u32) -> Result<HardwareVersion, Rejected> {
+    match number {
+        0 | 1 => Ok(HardwareVersion::V1),
+        2 => Ok(HardwareVersion::V2),
+        3 => Ok(HardwareVersion::V3),
+        _ => Err(invalid("spec.hardware_version", "use 1, 2 or 3")),
+    }
+}
+
 /// Reads the family of an operating system.
 ///
 /// # Errors
@@ -57,12 +73,7 @@ pub fn read_os(field: &str, text: &str) -> Result<Os, Rejected> {
 
 /// Sets the fields in `spec` that are valid, and returns the problems of the others.
 pub(super) fn read(from: &v1::VmSpec, spec: &mut VmSpec) -> Vec<Rejected> {
-    let version = match from.hardware_version {
-        0 | 1 => Ok(HardwareVersion::V1),
-        2 => Ok(HardwareVersion::V2),
-        3 => Ok(HardwareVersion::V3),
-        _ => Err(invalid("spec.hardware_version", "use 1, 2 or 3")),
-    };
+    let version = read_version(from.hardware_version);
     let drive =
         |text: &String| (text != EMPTY_DRIVE).then(|| name("spec.cdroms", text)).transpose();
     // The database knows the spelling of a name, and the host's files need it.

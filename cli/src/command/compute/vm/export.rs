@@ -9,6 +9,7 @@ use clap::Args;
 use client::v1;
 use domain::disk::DiskId;
 use foreign::Appliance;
+use proto::convert::vm::has_one_socket;
 use serde_json::json;
 
 use super::{Project, look_up};
@@ -154,6 +155,7 @@ fn appliance(vm: &v1::Vm, spec: &v1::VmSpec, package: &Package) -> Appliance {
         name: vm.name.clone(),
         description: spec.description.clone(),
         vcpus: spec.vcpus,
+        cores_per_socket: if has_one_socket(spec) { spec.vcpus } else { 1 },
         memory_mib: spec.memory_mib,
         firmware: spec.firmware.clone(),
         is_windows: spec.os == "windows",
