@@ -95,6 +95,8 @@ VMS = {
         "depends_on": ["novacron_mapped_image.os"],
     },
     "snapshot.one": {"name": "one", "vm": ref("vm.pinned", "id"), "must_freeze": False},
+    "snapshot.warm": {"name": "warm", "vm": ref("vm.warm", "id"), "with_memory": True},
+    "vm.warm": {**SMALL, "name": "warm", "failover_after": [ref("vm.kernel")], "start_delay_seconds": (1, 2)},
     "vm.clone": {
         **SMALL,
         "name": "clone",

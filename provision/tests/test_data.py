@@ -39,6 +39,8 @@ COMMANDS = [
     "vm start db",
     "vm pause db",
     "vm resume db",
+    "vm suspend db",
+    "vm start db",
     "vm reboot db",
     "vm migrate db",
     "snapshot create db one",
@@ -57,6 +59,10 @@ COMMANDS = [
     "volume delete renamed",
     "volume undelete renamed",
     "vm attach wo renamed",
+    "project create blue",
+    "vm stop wo",
+    "vm move wo --to-project blue",
+    "vm move wo -p blue --to-project default",
     "vm delete db",
     "vm undelete db",
     "image retire os",
@@ -64,7 +70,7 @@ COMMANDS = [
 # The others only read, create another object, destroy on purpose, or need a second cluster or a cloud.
 OTHER_COMMANDS = {
     "vm": "create clone import adopt get list describe why logs console screen ssh exec cp usage top metrics forecast "
-    "migration-script activate purge help",
+    "export migration-script activate purge help",
     "volume": "create get list purge help",
 }
 

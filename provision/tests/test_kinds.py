@@ -104,7 +104,8 @@ def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources):
     imports = [{"to": f"novacron_{it}", "id": "/".join(value or "" for value in keys[it].values())} for it in last]
     tofu.forget(*last)
     # An import cannot read secrets and the options of a creation. Their updates change nothing.
-    unreadable = {"from", "from_vm", "disk", "iso", "ttl_seconds", "secret_wo", "credentials_wo", "url_wo"}
+    secrets = {"secret_wo", "credentials_wo", "url_wo"}
+    unreadable = secrets | {"from", "from_vm", "disk", "iso", "ttl_seconds", "with_memory"}
     data = keys | {"host.one": {"name": "host-0001"}, "pool.shared": {"name": "shared"}}
     data = {address: {k: v for k, v in key.items() if v} for address, key in data.items()}
     updates = {address: "update" for address in last if unreadable & set(last[address])}

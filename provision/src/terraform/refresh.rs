@@ -59,6 +59,7 @@ pub(super) async fn refresh(
     let actual = as_state(kind, &object);
     let compared = [old, &actual].map(|values| without_secrets(kind, values));
     let mut state = old.clone();
+    fill_options(kind, &mut state);
     private.drift.clear();
 
     for attribute in &kind.attributes {
@@ -104,6 +105,15 @@ pub(super) async fn refresh(
     Ok(Some(state))
 }
 
+/// Gives the state the options of a request that it lacks, as one from an import or an older release does. The cluster
+/// cannot return those.
+fn fill_options(kind: &Kind, state: &mut Values) {
+    for option in kind.inputs().filter(|it| it.source == Source::Request) {
+        let value = shown(option, get(state, &option.name));
+        state.insert(option.name.clone(), value);
+    }
+}
+
 /// Whether the way back from the attribute's new value to the old one destroys the object, or disks.
 fn is_destructive_to_undo(kind: &Kind, attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
     match attribute.input.change {
@@ -142,8 +152,7 @@ pub(super) async fn import(
         .filter(is_named)
         .with_context(|| format!("there is no {} {id}", kind.name))?;
     let mut state = as_state(kind, &object);
-    let unreadable = kind.inputs().filter(|it| it.source == Source::Request);
-    state.extend(unreadable.map(|it| (it.name.clone(), shown(it, &Value::Null))));
+    fill_options(kind, &mut state);
     state.insert(SECRETS_VERSION.to_owned(), 1.into());
     private.is_imported = true;
     private.observe_secrets(kind, &object);

@@ -136,7 +136,8 @@ fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
         Field::of(attribute, Usage::WriteOnly, &|it| vec![write_only(it)])
     }
     let usage = match attribute.role {
-        Role::Input if attribute.input.required => Usage::Required,
+        // Terraform would refuse a file that has only the write-only form of a required secret.
+        Role::Input if attribute.input.required && !attribute.input.secret => Usage::Required,
         Role::Input if !is_nested && is_defaulted(attribute) => Usage::Defaulted,
         Role::Input => Usage::Optional,
         Role::Stable | Role::Output => return Vec::new(),
@@ -164,6 +165,10 @@ fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
     }
 
     let name = &attribute.name;
+    if attribute.input.required && attribute.input.secret {
+        field.description = format!("{} Set either this or `{name}_wo`.", field.description);
+    }
+
     let secret = attribute.input.secret.then(|| Field {
         name: format!("{name}_wo"),
         description: format!("Like `{name}`, but kept out of the plan and the state."),
