@@ -30,7 +30,7 @@ fn main() -> ExitCode {
     };
     let default_hook = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
-        if !is_broken_pipe(panic.payload()) {
+        if !is_broken_pipe(panic.payload()) && !is_late_timer(panic.payload()) {
             default_hook(panic);
         }
     }));
@@ -111,6 +111,12 @@ fn is_broken_pipe(panic: &(dyn Any + Send)) -> bool {
     message.is_some_and(|message| message.starts_with("failed printing to stdout: Broken pipe"))
 }
 
+/// Whether a panic is that of a task which waits for a timer while the program exits. It would bury the program's error.
+fn is_late_timer(panic: &(dyn Any + Send)) -> bool {
+    let message = panic.downcast_ref::<String>();
+    message.is_some_and(|message| message.ends_with("but it is being shutdown."))
+}
+
 /// Returns the exit code: 3 if the data directory is damaged, else the CLI's code.
 fn exit_code(error: &anyhow::Error) -> u8 {
     use raft_store::{DataDirError, StoreError};
@@ -143,6 +149,19 @@ mod tests {
         assert_eq!(with_causes(&listen.into()), expected);
         let causes = Err::<(), _>(anyhow!("c")).context("b").context("a").unwrap_err();
         assert_eq!(with_causes(&causes), "a: b: c");
+    }
+
+    #[test]
+    fn timer_after_the_shutdown_is_recognized() {
+        use futures_util::FutureExt as _;
+
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        let handle = runtime.handle().clone();
+        drop(runtime);
+
+        let _context = handle.enter();
+        let wait = || tokio::time::sleep(std::time::Duration::from_secs(1)).now_or_never();
+        assert!(is_late_timer(&*panic::catch_unwind(wait).unwrap_err()));
     }
 
     /// systemd does not restart the service after exit code 3.
