@@ -21,6 +21,8 @@ pub(super) const TREBLING: [&str; 2] = ["trebles-rented", "trebles-own"];
 pub(super) const RESIZED: &str = "resized";
 /// The VM whose new machine type is sold out.
 pub(super) const SOLD_OUT: &str = "sold-out";
+/// The highest load of those four VMs before it trebles, thousandths of their CPUs.
+const STEADY_PERMILLE_MAX: u32 = 180;
 
 #[derive(Clone, Copy)]
 pub(super) struct MachineType {
@@ -104,9 +106,10 @@ impl Fleet {
             (RESIZED, "europe-west4", "n2-standard-4", 4, 8),
             (SOLD_OUT, "westeurope", "Standard_D8s_v5", 8, 32),
         ] {
-            // This database has a steady load of about a sixth of its CPUs.
-            let (permille, trebles) =
-                (loads["rds_cpu_utilization_e47b3b"].clone(), TREBLING.contains(&name));
+            // This database has a steady load of about a sixth of its CPUs. Its one spike would prevent a smaller size.
+            let load = loads["rds_cpu_utilization_e47b3b"].iter();
+            let permille = load.map(|it| STEADY_PERMILLE_MAX.min(*it)).collect();
+            let trebles = TREBLING.contains(&name);
             let vm = FleetVm {
                 region,
                 machine_type,
