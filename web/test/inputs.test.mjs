@@ -146,7 +146,7 @@ async function type(dialog, name, typed) {
 /** Submits a dialog, and returns its complaints. */
 async function save(dialog) {
   await dialog.locator(".buttons button").last().click();
-  const read = () => dialog.page().evaluate(() => (document.querySelector("dialog") ? [...document.querySelectorAll("dialog .wrong, dialog :invalid:not(form)")].map((part) => part.name || part.textContent) : null));
+  const read = () => dialog.page().evaluate(() => (document.querySelector("dialog") ? [...document.querySelectorAll("dialog .wrong, dialog :invalid:not(form)")].map((part) => part.name || part.textContent.trim()) : null));
   return (await eventually("the dialog to close or to complain", read, (complaints) => !complaints || complaints.length)) ?? [];
 }
 

@@ -157,7 +157,7 @@ async fn deletion_on_a_full_host_promises_no_undelete() {
     let shell = Shell::new(&lab);
     shell.check(&[
         ("vm create db --image tiny --memory 64M --disk 1G --stopped", 0, ""),
-        ("vm delete db --dry-run", 0, "vm undelete db"),
+        ("vm delete db --dry-run", 0, "brings VM db back for a day"),
     ]);
 
     simulator.get().unwrap().set_disk_full(true);
