@@ -243,11 +243,12 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
         "alertname": "db-down", "severity": "critical", "cluster": "dev", "vm": "db", "project": "default",
     });
     assert_eq!((firing.len(), labels), (1, &expected), "{firing:?}");
-    let annotations = &firing[0]["annotations"];
-    assert_eq!(annotations["summary"], "a database does not run");
-    assert_eq!(annotations["value"], "0");
-    let runbook = annotations["runbook_url"].as_str().unwrap();
+    let runbook = firing[0]["annotations"]["runbook_url"].as_str().unwrap();
     assert!(runbook.ends_with("/docs/operations/alerts.md"), "{runbook}");
+    let annotations = serde_json::json!({
+        "summary": "a database does not run", "value": "0", "runbook_url": runbook,
+    });
+    assert_eq!(firing[0]["annotations"], annotations);
     until("the notification", async || {
         alerts(&client, "db-down").await.first().is_some_and(|alert| alert.told == "firing")
     })

@@ -399,8 +399,8 @@ impl Api {
 }
 
 /// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Hosts that
-/// are unreachable or stopped for maintenance pass, because they come back by themselves. So does a host for which the
-/// VM's disks are not ready yet. The state machine reports all other problems.
+/// are unreachable or stopped for maintenance pass, because they come back by themselves. Unfinished work on the VM's
+/// disks is no reason to refuse either. The state machine reports all other problems.
 fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
     let is_available = to.is_reachable()
         && !state.misses_renewals(to.id)
