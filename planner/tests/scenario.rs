@@ -850,9 +850,50 @@ fn host_that_misses_renewals_gets_no_vms() {
     }
 }
 
+/// Builds two hosts, and VM 1 on host 1 with a local volume of 200 MiB. The arguments describe host 2.
+fn with_local_volume(can_receive: bool, free_mib: u64) -> State {
+    use domain::{
+        host::{DiskUsage, FileSystemUsage},
+        volume::VolumeCommand,
+    };
+    let mut state = build_state(&["4/1000", "4/1000"], &["1/100"]);
+    let node = Principal::Node(1);
+    for host in [id(1), id(2)] {
+        let fence = state.hosts[&host].fence;
+        let has = (can_receive || host == id(1)).then_some(Capability::MigrateLayers);
+        let opt_ins = HostCommand::OptIns { host, fence, has: has.into_iter().collect() };
+        apply(&mut state, node.clone(), Command::Host(opt_ins));
+    }
+
+    let disk = Some(FileSystemUsage { size_mib: 1 << 30, free_mib });
+    let space = DiskUsage { disk, ..Default::default() };
+    let space = HostCommand::Space { host: id(2), fence: state.hosts[&id(2)].fence, space };
+    apply(&mut state, node.clone(), Command::Host(space));
+
+    place_and_start(&mut state, id(1), id(1));
+    for command in [
+        VolumeCommand::Create {
+            volume: id(1),
+            project: name("default"),
+            name: name("data"),
+            size_mib: 200,
+            pool: None,
+            delete_with_vm: false,
+            encrypt: false,
+        },
+        VolumeCommand::Attach { volume: id(1), vm: id(1), operation: id(9) },
+    ] {
+        apply(&mut state, Principal::Credential(id(1)), Command::Volume(command));
+    }
+
+    let row = state.instance_of(id(1)).unwrap();
+    let done = Report { changes: 1, ..Report::new(row.id, row.fence, ObservedState::Running) };
+    apply(&mut state, node, Command::Instance(InstanceCommand::Report(vec![done])));
+    state
+}
+
 #[test]
 fn drain_plans_for_the_volumes_on_the_host() {
-    use domain::{host::Capability, volume::VolumeCommand};
     let stays = |reason| DrainOutcome::Stays(format!("no host of 2 can run it: {reason}"));
     // Whether host 2 can receive volumes, its free space, and the outcome for a VM with a volume of 200 MiB.
     for (can_receive, free_mib, expected) in [
@@ -860,40 +901,27 @@ fn drain_plans_for_the_volumes_on_the_host() {
         (true, 199, stays("1 its current host, 1 without enough free disk space")),
         (false, 200, stays("1 its current host, 1 unable to receive snapshots and volumes")),
     ] {
-        let (mut state, node) =
-            (build_state(&["4/1000", "4/1000"], &["1/100"]), Principal::Node(1));
-        for host in [id(1), id(2)] {
-            let fence = state.hosts[&host].fence;
-            let has = (can_receive || host == id(1)).then_some(Capability::MigrateLayers);
-            let opt_ins = HostCommand::OptIns { host, fence, has: has.into_iter().collect() };
-            apply(&mut state, node.clone(), Command::Host(opt_ins));
-        }
-        let disk = Some(domain::host::FileSystemUsage { size_mib: 1 << 30, free_mib });
-        let (host, space) = (id(2), domain::host::DiskUsage { disk, ..Default::default() });
-        let space = HostCommand::Space { host, fence: state.hosts[&host].fence, space };
-        apply(&mut state, node.clone(), Command::Host(space));
-        place_and_start(&mut state, id(1), id(1));
-        let (volume, project, name) = (id(1), name("default"), name("data"));
-        let (size_mib, pool, delete_with_vm) = (200, None, false);
-        for command in [
-            VolumeCommand::Create {
-                volume,
-                project,
-                name,
-                size_mib,
-                pool,
-                delete_with_vm,
-                encrypt: false,
-            },
-            VolumeCommand::Attach { volume, vm: id(1), operation: id(9) },
-        ] {
-            apply(&mut state, Principal::Credential(id(1)), Command::Volume(command));
-        }
-        let row = state.instance_of(id(1)).unwrap();
-        let done = Report { changes: 1, ..Report::new(row.id, row.fence, ObservedState::Running) };
-        apply(&mut state, node, Command::Instance(InstanceCommand::Report(vec![done])));
+        let state = with_local_volume(can_receive, free_mib);
         assert_eq!(plan_drain(&state, id(1)), [(id(1), expected)]);
     }
+}
+
+#[test]
+fn wait_for_a_volume_hides_no_lasting_reason() {
+    use std::sync::Arc;
+
+    let mut state = with_local_volume(true, 200);
+    let copy = domain::volume::SecondCopy { vm: id(1), host: id(2), copy: 1, size_mib: 200 };
+    Arc::make_mut(&mut state.volumes[&id(1)]).second_copy = Some(copy);
+    let mut vm = Arc::unwrap_or_clone(state.vms[&id(1)].clone());
+    Arc::make_mut(&mut vm.spec).disk_limits.iops = 100;
+
+    let fit = host_fits(&state, &vm).into_iter().find(|fit| fit.host == id(2)).unwrap();
+    let expected = [
+        "waiting until an old copy of volume data is removed",
+        "unable to limit the rates of disks and NICs",
+    ];
+    assert_eq!(fit.refusals, expected);
 }
 
 #[test]

@@ -25,6 +25,7 @@ const SUITABILITY: &[Filter] = &[
     far,
     pool,
     disks,
+    rate_limits,
     cpu,
     devices,
     networks,
@@ -120,7 +121,10 @@ fn pool(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
 
 fn disks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     disk_refusal(request.state, request.vm, candidate.host)
-        .or_else(|| request.state.rate_limit_refusal(request.vm, candidate.host))
+}
+
+fn rate_limits(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    request.state.rate_limit_refusal(request.vm, candidate.host)
 }
 
 fn cpu(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {

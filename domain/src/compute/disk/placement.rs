@@ -61,10 +61,11 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let migrates =
         |volume: &Volume| source.is_some_and(|it| volume.place == Some(DiskPlace::Host(it)));
     let mut staying = state.volumes_of(vm.id).filter(|volume| !migrates(volume));
+    // The layers come last: their reason may be a mere wait, which must not hide a lasting one.
     staying
         .find_map(|volume| volume.host_refusal(host))
-        .or_else(|| layer_refusal(state, vm, source?, host))
         .or_else(|| hooks::host_refusal(state, vm, host))
+        .or_else(|| layer_refusal(state, vm, source?, host))
 }
 
 /// The VM's host, if it can send snapshots and volumes along with the guest. No host can before protocol 6.

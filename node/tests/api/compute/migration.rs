@@ -330,3 +330,30 @@ async fn migration_back_waits_until_the_old_copy_of_a_volume_is_removed() {
     assert_eq!(get_vm(&client, "web").await.unwrap().host, home);
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn migration_to_a_host_with_a_late_lease_is_accepted() {
+    let mut lab = Lab::start(3, 3, 0).await;
+    lab.await_voters(3).await;
+    lab.create_image("tiny").await;
+    let client = lab.client();
+    let shell = Shell::new(&lab);
+
+    schedule_host(&client, "host-0003", "cordon").await;
+    shell.ok("vm create web --image tiny --memory 64M");
+    schedule_host(&client, "host-0003", "uncordon").await;
+
+    // The planner calls a host unreachable as soon as its lease is late, well before the host is lost.
+    lab.cluster.stop_node(2).await;
+    eventually(async || {
+        let shown = shell.ok("vm why web").out;
+        if shown.contains("unreachable") { Ok(()) } else { Err(shown) }
+    })
+    .await;
+    let outcome = migrate(&client, "web", "host-0003", 0).await.unwrap();
+
+    lab.cluster.start_node(2).await.unwrap();
+    assert_eq!(wait_done(&client, &outcome).await.status, "done");
+    assert_eq!(get_vm(&client, "web").await.unwrap().host, "host-0003");
+    lab.cluster.stop().await;
+}
