@@ -5,7 +5,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
-    State,
+    Revision, State,
     envelope::Command,
     host::{Capability, Host},
     id::{HostId, InstanceId},
@@ -37,6 +37,8 @@ pub(crate) struct RateLimits {
     last_attempts: BTreeMap<InstanceId, Attempt>,
     /// One task per host, so that an unresponsive driver delays no other host.
     tasks: TaskSet<HostId, Vec<Attempt>>,
+    /// The newest event at the last run, if that left no call to await or repeat. Only a later event can bring work.
+    settled_at: Option<Revision>,
 }
 
 /// One call that sets the limits of a guest.
@@ -55,15 +57,22 @@ impl PeriodicTask for RateLimits {
     const EVERY: Duration = Duration::from_secs(2);
 
     async fn run(&mut self, context: &NodeContext) {
+        let state = context.store.view().state.clone();
+        let newest_event = state.events.newest();
+        if self.settled_at == Some(newest_event) {
+            return;
+        }
+
         for (_, attempts) in self.tasks.finished().await {
             self.last_attempts
                 .extend(attempts.into_iter().map(|attempt| (attempt.instance.id, attempt)));
         }
-        let state = context.store.view().state.clone();
         self.last_attempts.retain(|id, _| state.instances.contains_key(id));
 
+        let mut awaits_lease = false;
         for local in &context.hosts {
             let host = host_guard::host_if_leased(&context.store, &state, local);
+            awaits_lease |= host.is_none();
             let Some(host) = host.filter(|host| host.supports(Capability::RateLimits)) else {
                 continue;
             };
@@ -75,6 +84,10 @@ impl PeriodicTask for RateLimits {
                 self.tasks.spawn(host.id, run_all(context.store.clone(), local.clone(), due));
             }
         }
+
+        let has_repeats = self.last_attempts.values().any(|attempt| attempt.repeat_at.is_some());
+        let is_settled = !awaits_lease && !has_repeats && self.tasks.is_empty();
+        self.settled_at = is_settled.then_some(newest_event);
     }
 }
 
