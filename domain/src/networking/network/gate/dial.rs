@@ -91,8 +91,8 @@ impl State {
             IpAddr::V6(ipv6) => !ipv6.is_loopback() && !ipv6.is_unicast_link_local(),
         };
         let address = instance.addresses.iter().filter(is_remote).min_by_key(|it| it.is_ipv6());
-        let address =
-            address.ok_or_else(|| format!("provider {name} names no address for its machine"))?;
+        let address = address
+            .ok_or_else(|| format!("provider {name} has not reported its machine's address yet"))?;
         Ok(SocketAddr::new(*address, TUNNEL_PORT))
     }
 
