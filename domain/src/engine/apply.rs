@@ -159,6 +159,9 @@ fn advance_index_and_time(state: &mut State, index: u64, envelope: &Envelope) {
         state.last_wall_ms = envelope.wall_ms;
     }
     state.requests.evict(state.now_ms);
+    if state.has(Feature::ExpiringBursts) {
+        state.events.evict(state.now_ms);
+    }
 }
 
 /// Applies one entry. After the outer `Err` the state is unusable and must be rebuilt. If the entry is accepted,

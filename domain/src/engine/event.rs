@@ -117,11 +117,16 @@ pub struct EventRing {
 }
 
 impl EventRing {
-    /// Appends an event and drops the oldest ones that exceed the limits. The new event always stays.
+    /// Appends an event and drops the oldest ones that exceed the limits.
     pub(crate) fn push(&mut self, event: Arc<Event>) {
         let now_ms = event.at_ms;
         self.weight_bytes += event.weight_bytes();
         self.events.push_back(event);
+        self.evict(now_ms);
+    }
+
+    /// Drops the oldest events that exceed the limits at this lease time. The newest one always stays.
+    pub(crate) fn evict(&mut self, now_ms: u64) {
         while self.events.len() > 1
             && self.must_drop_oldest(now_ms)
             && let Some(oldest) = self.events.pop_front()

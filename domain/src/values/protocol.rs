@@ -284,6 +284,8 @@ features! {
         CommonCpuModels,
         /// A stop during a start ends only when the host has confirmed that the guest does not run.
         ConfirmedStops,
+        /// The events of a burst are dropped after their grace period, even if no further event follows.
+        ExpiringBursts,
         /// A node can be far: it never votes, and its hosts get only some VMs.
         FarNodes,
         /// A rented machine can have a NIC on a network: a tunnel to a gate.

@@ -244,12 +244,23 @@ fn a_batch_of_large_vms_leaves_watchers_time_to_read_recent_events() {
         applier.state().events.iter().map(|event| event.weight_bytes()).sum()
     };
     (2..=5).for_each(|round| batch(&mut applier, round));
+    // The newest event always stays, so let it be a small one.
+    apply_as(&mut applier, BLUE.1, create_volume(3, BLUE.0)).unwrap();
     assert!(event_bytes(&applier) <= limit::EVENT_BURST_BYTES_MAX);
     let mut state = applier.finish();
     state.now_ms += limit::EVENT_GRACE_MS;
-    let mut applier = Applier::new(state);
-    apply_as(&mut applier, BLUE.1, create_volume(2, BLUE.0)).unwrap();
-    assert!(event_bytes(&applier) <= limit::EVENT_BYTES_MAX);
+
+    // The protocol, the volume to create, and whether the burst is dropped. Volume 1 exists, so it brings no event.
+    for (protocol_version, volume, is_dropped) in [(7, 2, true), (7, 1, false), (8, 1, true)] {
+        let mut state = state.clone();
+        state.protocol_version = protocol_version;
+        let mut applier = Applier::new(state);
+        let reply = apply_as(&mut applier, BLUE.1, create_volume(volume, BLUE.0));
+
+        assert_eq!(reply.is_ok(), volume == 2);
+        let is_small = event_bytes(&applier) <= limit::EVENT_BYTES_MAX;
+        assert_eq!(is_small, is_dropped, "protocol {protocol_version}, volume {volume}");
+    }
 }
 
 /// Each attempt to attach a volume that keeps failing leaves a stuck operation.
