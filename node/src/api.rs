@@ -116,8 +116,9 @@ pub struct Api {
     pub(crate) file_sessions: Arc<actors::FileSessions>,
     /// Limits the VMs that are being copied into images.
     pub(crate) capture_permits: Arc<tokio::sync::Semaphore>,
-    /// Cache of converted events, shared by all watchers.
+    /// The order of sorted lists, from one page to the next.
     pub(crate) cursors: list::Cursors,
+    /// Cache of converted events, shared by all watchers.
     pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.
     pub(crate) rate_limits: Arc<auth::RateLimits>,

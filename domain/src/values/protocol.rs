@@ -299,6 +299,8 @@ features! {
         Hotplug,
         /// A volume that is reserved for a passive copy changes its pool with the failover of its VM.
         ReservedVolumesFollow,
+        /// The page token of a sorted list can name the order that a node remembers.
+        ListCursors,
         /// Hosts report whether their hypervisor can lose writes in a live migration.
         LostWrites,
         /// SATA has ports for all disks that a VM can have.

@@ -8,12 +8,12 @@ pub(crate) use cursor::Cursors;
 use std::cmp::Ordering;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use domain::{id::Digest, name::Name};
+use domain::{Feature, id::Digest, name::Name};
 use proto::{convert::invalid, field::Order, v1};
 use serde::Serialize;
 use tonic::Status;
 
-use self::cursor::SortedKeys;
+use self::cursor::{ID_SEPARATOR, SortedKeys};
 use super::{
     Api, auth, errors,
     filter::{Filter, parse_order},
@@ -35,9 +35,10 @@ impl<'a, T> LazyRow<'a, T> {
 }
 
 impl Api {
-    /// The cursors of the current caller.
-    pub(super) fn cursors(&self) -> Result<CallerCursors, Status> {
-        Ok(self.cursors.of(auth::caller()?.principal))
+    /// The cursors of the current caller. `None` during an upgrade, since an older node refuses a token that names one.
+    pub(super) fn cursors(&self) -> Result<Option<CallerCursors>, Status> {
+        let caller = auth::caller()?.principal;
+        Ok(self.store.latest()?.has(Feature::ListCursors).then(|| self.cursors.of(caller)))
     }
 }
 
@@ -122,22 +123,28 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
     Ok(Query::parse(page, message, scope)?.read(rows))
 }
 
-/// Like [`page_after`], for a list that can have very many pages. If it is sorted, only the first, the second and the
-/// last page read all rows. The others look theirs up, in the order that the second has found.
+/// Like [`page_after`], for a list that can have very many pages. If it is sorted and no row is deleted or renamed, only
+/// the first, the second and the last page read all rows. The others look theirs up, in the order that the second found.
 pub(super) fn page_of_many<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
-    cursors: &CallerCursors,
+    cursors: Option<&CallerCursors>,
     page: Option<v1::Page>,
     (message, scope): (&str, &str),
     rows: impl Fn(Option<&str>) -> R,
 ) -> Result<(Vec<T>, String), Status> {
+    let kept = cursors.zip(page.as_ref()).and_then(|(cursors, it)| cursors.take(&it.page_token));
     let query = Query::parse(page, message, scope)?;
     // Most callers want only the first page, and need no cursor.
-    let Some((order, after)) = query.order.as_ref().zip(query.after.as_deref()) else {
+    let (Some(cursors), Some(order), Some(_)) = (cursors, &query.order, &query.after) else {
         return Ok(query.read(rows));
     };
+    let find_row =
+        |key: &str| rows(Some(key)).find(|lazy| *lazy.key >= *key).filter(|lazy| lazy.key == key);
 
-    // The last page finds the rows that were added to the end meanwhile.
-    let kept = cursors.take(&query.token(Some(after))).filter(|keys| keys.len() > query.size);
+    // The last page sorts again to find new rows at the end. So does one that misses a row, which may have a new name.
+    let kept = kept.filter(|keys| {
+        keys.len() > query.size
+            && keys.row_keys().take(query.size).all(|key| find_row(key).is_some())
+    });
     let mut keys = kept.unwrap_or_else(|| {
         let mut keys = SortedKeys::new(order.descending, query.size + 1);
         for lazy in rows(None) {
@@ -150,20 +157,13 @@ pub(super) fn page_of_many<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>
     });
 
     let mut found = Vec::with_capacity(query.size);
-    let mut last = None;
-    while found.len() < query.size
-        && let Some((key, row_key)) = keys.pop_next()
-    {
-        let lazy = rows(Some(&row_key))
-            .find(|lazy| lazy.key >= row_key)
-            .filter(|lazy| lazy.key == row_key);
-        found.extend(lazy.map(|lazy| (lazy.row)()).filter(|row| query.filter.matches(row)));
-        last = Some(key);
+    for lazy in keys.row_keys().take(query.size).filter_map(find_row) {
+        found.extend(Some((lazy.row)()).filter(|row| query.filter.matches(row)));
     }
 
+    let last = (0..query.size).map_while(|_| keys.pop_next()).last();
     let token = query.token(last.as_deref().filter(|_| keys.has_more()));
-    cursors.keep(&token, keys);
-    Ok((found, token))
+    Ok((found, cursors.keep(token, keys)))
 }
 
 /// Returns the first matching rows in key order, and the last key if there are more. A page may have a megabyte, so
@@ -263,7 +263,8 @@ fn read_token(
                        came with, or start again without a token";
         invalid("page.page_token", message)
     };
-    let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| invalid_token())?;
+    let position = token.split_once(ID_SEPARATOR).map_or(token, |(position, _)| position);
+    let bytes = URL_SAFE_NO_PAD.decode(position).map_err(|_| invalid_token())?;
     let (checksum, after) = bytes.split_first_chunk::<8>().ok_or_else(invalid_token)?;
     if Digest::of(&[list_digest.as_bytes(), after]).as_bytes()[..8] != checksum[..] {
         return Err(invalid_token());

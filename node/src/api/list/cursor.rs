@@ -2,12 +2,16 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
+    iter,
     sync::Arc,
     time::{Duration, Instant},
 };
 
 use domain::principal::Principal;
 use parking_lot::Mutex;
+
+/// In a page token, separates the position in the list from the id of its cursor.
+pub(super) const ID_SEPARATOR: char = '.';
 
 const CURSORS_MAX: usize = 4;
 const LIFETIME: Duration = Duration::from_secs(60);
@@ -50,12 +54,18 @@ impl SortedKeys {
         }
     }
 
-    /// Returns the next sort key, and the key of its row.
-    pub(super) fn pop_next(&mut self) -> Option<(String, String)> {
-        let (key, row_key_bytes) =
-            if self.descending { self.keys.pop_last() } else { self.keys.pop_first() }?;
-        let row_key = key[key.len() - row_key_bytes..].to_owned();
-        Some((key, row_key))
+    /// The keys of the remaining rows, in the list's order.
+    pub(super) fn row_keys(&self) -> impl Iterator<Item = &str> {
+        let mut keys = self.keys.iter();
+        let keys =
+            iter::from_fn(move || if self.descending { keys.next_back() } else { keys.next() });
+        keys.map(|(key, row_key_bytes)| &key[key.len() - row_key_bytes..])
+    }
+
+    /// Removes the next row, and returns its sort key.
+    pub(super) fn pop_next(&mut self) -> Option<String> {
+        let next = if self.descending { self.keys.pop_last() } else { self.keys.pop_first() };
+        next.map(|(key, _)| key)
     }
 
     pub(super) fn len(&self) -> usize {
@@ -71,7 +81,7 @@ impl SortedKeys {
 struct Cursor {
     /// Another caller may see other rows.
     caller: Principal,
-    /// The token of the next page.
+    /// The token of the next page, with the cursor's id.
     token: String,
     kept_at: Instant,
     keys: SortedKeys,
@@ -102,11 +112,14 @@ impl CallerCursors {
         all.remove(position).map(|cursor| cursor.keys)
     }
 
-    pub(super) fn keep(&self, token: &str, keys: SortedKeys) {
+    /// Returns the token with an id for these keys. Two readers of a list may be at the same row, and the older one's
+    /// keys lack the rows that were added before the other began.
+    pub(super) fn keep(&self, token: String, keys: SortedKeys) -> String {
         // Keys that exceed the limit are only enough for the page that has just been read.
         if keys.len() == 0 || keys.bytes > BYTES_MAX {
-            return;
+            return token;
         }
+        let token = format!("{token}{ID_SEPARATOR}{:x}", fastrand::u64(..));
 
         let mut all = self.all.0.lock();
         if all.len() == CURSORS_MAX {
@@ -114,9 +127,10 @@ impl CallerCursors {
         }
         all.push_back(Cursor {
             caller: self.caller.clone(),
-            token: token.to_owned(),
+            token: token.clone(),
             kept_at: Instant::now(),
             keys,
         });
+        token
     }
 }

@@ -125,8 +125,12 @@ impl Snapshots for Api {
             })
         };
         let scope = format!("{}/{}", project.as_ref().map_or("-", Name::as_str), message.vm);
-        let (snapshots, next_page_token) =
-            page_of_many(&self.cursors()?, message.page, ("novacron.v1.Snapshot", &scope), rows)?;
+        let (snapshots, next_page_token) = page_of_many(
+            self.cursors()?.as_ref(),
+            message.page,
+            ("novacron.v1.Snapshot", &scope),
+            rows,
+        )?;
         let revision = view.revision();
         Ok(Response::new(v1::ListSnapshotsResponse { snapshots, next_page_token, revision }))
     }

@@ -55,7 +55,7 @@ impl Volumes for Api {
             })
         };
         let (volumes, next_page_token) = page_of_many(
-            &self.cursors()?,
+            self.cursors()?.as_ref(),
             message.page,
             ("novacron.v1.Volume", &message.project),
             rows,

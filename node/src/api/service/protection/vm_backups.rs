@@ -63,8 +63,12 @@ impl VmBackups for Api {
             })
         };
         let scope = format!("{}\0{}", message.project, message.vm);
-        let (backups, next_page_token) =
-            page_of_many(&self.cursors()?, message.page, ("novacron.v1.Backup", &scope), rows)?;
+        let (backups, next_page_token) = page_of_many(
+            self.cursors()?.as_ref(),
+            message.page,
+            ("novacron.v1.Backup", &scope),
+            rows,
+        )?;
         let revision = view.revision();
         Ok(Response::new(v1::ListBackupsResponse { backups, next_page_token, revision }))
     }

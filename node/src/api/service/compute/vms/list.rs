@@ -25,10 +25,10 @@ impl Api {
         let page = if message.counts {
             // Counting visits every VM, which may take long.
             let counted =
-                tokio::task::spawn_blocking(move || list_vm_page(&view, &cursors, message));
+                tokio::task::spawn_blocking(move || list_vm_page(&view, cursors.as_ref(), message));
             counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
         } else {
-            list_vm_page(&view, &cursors, message)
+            list_vm_page(&view, cursors.as_ref(), message)
         }?;
         // Only the VMs of the page count, not those that its filter has seen.
         call::note(|facts| facts.user_data_of.clear());
@@ -39,7 +39,7 @@ impl Api {
 
 fn list_vm_page(
     view: &CallerView,
-    cursors: &CallerCursors,
+    cursors: Option<&CallerCursors>,
     message: v1::ListVmsRequest,
 ) -> Result<v1::ListVmsResponse, Status> {
     view.check_list(&message.project, message.page.as_ref())?;
