@@ -24,7 +24,7 @@ const ROWS = {
   1: ["Script and style, gzipped, without console and screen", sizes],
   2: ["First paint, beside an empty page of the same server", firstPaint],
   3: ["10,000 VMs", manyVms],
-  4: ["Open pages while nothing happens", idlePages, "Each page in view asks every 5 seconds how the nodes are, which no event tells. Hidden ones end their stream after a minute and ask for nothing."],
+  4: ["Open pages while nothing happens", idlePages, "No event reports the health of the nodes, so each visible page asks for it every 5 seconds. A hidden page ends its stream after a minute, and then sends no requests."],
   5: ["A node is killed", killedNode],
 };
 

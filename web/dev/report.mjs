@@ -5,9 +5,9 @@ import { cpus, release, type } from "node:os";
 
 const HEAD = `# Benchmarks of the dashboard
 
-\`make bench NAME=web\` writes this page and \`dashboard-benchmarks.json\`; \`make bench NAME=web ROWS=1,2\` takes these rows anew and leaves the others as they are.
-The pages are opened in Chromium, without a GPU, on the machine that runs the nodes too. “ms of CPU” is what the page's main thread worked. A figure is the
-median of the rounds, with the lowest and the highest.
+\`make bench NAME=web\` writes this page and \`dashboard-benchmarks.json\`, in about 5 minutes after the build. \`ROWS=1,2\` measures only those rows, and keeps the others.
+
+The benchmark opens the pages in Chromium, without a GPU, on the machine that also runs the nodes. CPU time is that of the page's main thread. A figure is the median of the rounds, with the lowest and the highest value.
 
 `;
 
