@@ -96,6 +96,8 @@ test("a name leads to its cluster's dashboard, with that cluster's rights and on
   const cookies = new Set();
   for (const [cluster, vm, buttons] of [["ber", "seed-00001", 1], ["muc", "till", 0], ["ber", "seed-00000", 1]]) {
     await page.goto(view.origin);
+    // The table reuses its elements, so a link gets another VM when the second cluster's rows arrive.
+    await heading(page, "3 VMs in 2 clusters");
     await link(page, vm).press("Enter");
     await heading(page, vm);
     await page.locator(".heading .state").waitFor();

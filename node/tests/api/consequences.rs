@@ -39,11 +39,16 @@ fn losses(outcome: &Value) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn outcome_lists_what_a_change_takes_away() {
     let (lab, shell) = start(3).await;
+    // This policy takes no snapshot during the test. One would make the cluster refuse `--failover rebuild`.
+    let in_three_days = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(72);
+    let day = in_three_days.strftime("%a").to_string().to_lowercase();
+    shell.ok(&format!("backup-policy set weekly --snapshots -l tier=bronze --hours {day}"));
+
     let table: &[(&str, &[&str])] = &[
         ("vm update db --description notes", &[]),
         ("vm stop web --force", &[]),
         ("vm update db --label tier=silver", &["db snapshots"]),
-        ("vm update web --label tier=gold", &[]),
+        ("vm update web --label tier=bronze", &[]),
         ("vm update web --failover rebuild", &["web snapshots"]),
         ("backup-policy pause hourly", &[]),
         ("backup-policy delete hourly", &[]),

@@ -602,7 +602,7 @@ fn tunnel_that_stays_down_raises_an_alert() {
     pass(&mut world, 6 * MINUTE_MS);
 
     let summary = summary(&world.state).unwrap();
-    assert!(summary.contains("cut off") && summary.contains("names no address"), "{summary}");
+    assert!(summary.contains("cut off") && summary.contains("has not reported"), "{summary}");
 }
 
 #[test]
