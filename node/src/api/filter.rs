@@ -116,7 +116,13 @@ impl Filter {
 
 /// Reads a page's order for rows of `message`.
 pub(super) fn parse_order(text: &str, message: &str) -> Result<Option<Order>, Rejected> {
-    Order::parse(text, message).map_err(|field| invalid_field("page.order_by", field, message))
+    Order::parse(text, message).map_err(|field| {
+        if field.contains(' ') || field.starts_with('-') {
+            invalid("page.order_by", format!("{text:?} is not `FIELD` or `FIELD desc`"))
+        } else {
+            invalid_field("page.order_by", field, message)
+        }
+    })
 }
 
 /// For `lab/fuzz/`: reads a filter and an order of VMs, and applies them to one.
@@ -156,6 +162,19 @@ mod tests {
     fn matches(filter: &str, row: &Value) -> Result<bool, String> {
         let filter = Filter::parse(filter, "novacron.v1.Vm").map_err(|r| r.message)?;
         Ok(filter.matches(row))
+    }
+
+    #[test]
+    fn invalid_order_is_refused_with_its_cause() {
+        for (order, expected) in [
+            ("name asc", "`FIELD desc`"),
+            ("name DESC", "`FIELD desc`"),
+            ("-name", "`FIELD desc`"),
+            ("colour desc", "no field \"colour\""),
+        ] {
+            let Err(refusal) = parse_order(order, "novacron.v1.Vm") else { panic!("{order}") };
+            assert!(refusal.message.contains(expected), "{order}: {}", refusal.message);
+        }
     }
 
     #[test]

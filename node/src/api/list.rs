@@ -259,8 +259,8 @@ fn read_token(
         return Ok(None);
     }
     let invalid_token = || {
-        let message = "belongs to another list; send it with the filter, order and project it \
-                       came with, or start again without a token";
+        let message = "is damaged, or belongs to another list; send it with the filter, order and \
+                       project it came with, or start again without a token";
         invalid("page.page_token", message)
     };
     let position = token.split_once(ID_SEPARATOR).map_or(token, |(position, _)| position);
