@@ -140,6 +140,19 @@ test("a foreign VM is adopted after its losses, and a used device is marked as e
   assert.deepEqual(marks, [{ host: "host-0001", address: "01:00.0" }]);
 });
 
+test("a rented host is returned, and another is kept", async () => {
+  const rentedHosts = [{ id: "1", name: "burst", status: "ready" }, { id: "2", name: "spare", status: "returning" }];
+  const page = await visit("/hosts", (context) => respond(context, /\/v1\/rented-hosts(\?|$)/, { rentedHosts }));
+
+  const returns = await intercept(page, "ReturnHost");
+  await act(button(row(page, "Rented hosts", "burst"), "Return"));
+  assert.deepEqual(returns, [{ host: "1" }]);
+
+  const keeps = await intercept(page, "KeepHost");
+  await act(button(row(page, "Rented hosts", "spare"), "Keep"));
+  assert.deepEqual(keeps, [{ host: "2", until: "" }]);
+});
+
 test("an image is uploaded to a provider, mapped, and unmapped", async () => {
   await api("POST", "/v1/images", { name: "web" });
   await api("POST", "/v1/providers", { name: "cloud", kind: "simulator", credentials: "YW55", regions: ["north"], vcpusMax: 8, priceMaxMicrosPerHour: 1e6 });

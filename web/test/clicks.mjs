@@ -9,8 +9,8 @@ const built = process.env.WEB_DIST ?? join(dirname(dirname(fileURLToPath(import.
 /** Matches the code before a click or submit handler. It does not match in the console's bundle, which is minified. */
 const HANDLER = /\b(?:onClick:|run:|run =) (?=async\b|\()/g;
 
-/** Handlers that leave the page, which discards its coverage. */
-const LEAVES = /^\(\) => (?:location\.reload|void leave)\(/;
+/** Handlers that leave the page, which discards its coverage. The bundler may add a number to their name. */
+const LEAVES = /^\(\) => (?:location\.reload|void leave\d*)\(/;
 
 /** Returns the offsets of the handlers in a script. */
 const handlers = (source) =>

@@ -269,6 +269,8 @@ test("a device is added, changed and removed", async () => {
   await hasOnly({ devices: { gpu: 1 } });
   await actByCommand(button(part(page, "Device gpu"), "Change"), { Number: "2" });
   await shows(page, "Device gpu", "2 from its host");
+  await act(button(part(page, "Device gpu"), "Change"), { Number: "1" });
+  await hasOnly({ devices: { gpu: 1 } });
   await act(button(part(page, "Device gpu"), "Remove"));
   await hasOnly({ devices: undefined });
 });
