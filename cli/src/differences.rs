@@ -269,6 +269,7 @@ enum Unit {
     Mib,
     MibPerSecond,
     Mbit,
+    Iops,
     Milliseconds,
     Seconds,
     Micros,
@@ -284,6 +285,7 @@ impl Unit {
             (has("micros") && has("hour"), Unit::MicrosPerHour),
             (has("mib"), Unit::Mib),
             (has("mbit"), Unit::Mbit),
+            (has("iops"), Unit::Iops),
             (has("ms"), Unit::Milliseconds),
             (has("seconds"), Unit::Seconds),
             (has("micros"), Unit::Micros),
@@ -294,7 +296,7 @@ impl Unit {
     /// Formats an amount as options take it.
     fn format(self, amount: u64) -> String {
         match self {
-            Unit::None => amount.to_string(),
+            Unit::None | Unit::Iops => amount.to_string(),
             Unit::Mib => format_mib(amount),
             Unit::MibPerSecond => format!("{}/s", format_mib(amount)),
             Unit::Mbit => format!("{amount}mbit"),

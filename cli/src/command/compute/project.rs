@@ -14,7 +14,7 @@ use crate::{
     price, protocol,
     spec::{disk_limits::DiskLimitFlags, hardware, parse_mib, place::replace_names},
 };
-use columns::columns;
+use columns::{columns, columns_of};
 
 /// The project option of objects that belong either to one project or to the whole cluster.
 #[derive(Args, Clone, Debug, Default)]
@@ -318,8 +318,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Create { name, change } => create(session, name, *change).await,
         Verb::Get { name } => {
             let project = get(session, name).await?;
-            let show_budget = project.budget.as_ref().is_some_and(|it| it.budget_micros.is_some());
-            session.output.row(&project, &columns(show_budget))?;
+            session.output.row(&project, &columns_of(&project))?;
             session.output.note(&project.description);
             let advice = project.advice.filter(|it| it.mode != "advise" || !it.window.is_empty());
             session.output.note(&advice.as_ref().map(policy::describe).unwrap_or_default());

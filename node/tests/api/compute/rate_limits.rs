@@ -65,7 +65,10 @@ async fn maximum_of_a_project_caps_running_guests_and_copies() {
 
     shell.ok("project update default --disk-iops 500 --disk-bandwidth 1G");
     await_limits(&lab, &script, "db", [500, 1024, 0]).await;
-    shell.check(&[("vm get db", 0, "500 IOPS, 1024 MiB/s (capped by its project)")]);
+    shell.check(&[
+        ("vm get db", 0, "500 IOPS, 1024 MiB/s (capped by its project)"),
+        ("project get default", 0, "500 IOPS, 1024 MiB/s"),
+    ]);
     for command in [
         "vm update db".to_owned(),
         format!("vm create more {SMALL}"),
@@ -79,7 +82,7 @@ async fn maximum_of_a_project_caps_running_guests_and_copies() {
     shell.ok("vm clone db copy");
     await_limits(&lab, &script, "copy", [500, 20, 0]).await;
 
-    shell.ok("project update default --disk-iops unlimited");
+    shell.check(&[("project update default --disk-iops unlimited", 0, "iops: 500 → -")]);
     shell.ok("vm update db --disk-bandwidth unlimited --nic bridge:br0,bandwidth=7mbit");
     await_limits(&lab, &script, "db", [2000, 1024, 7]).await;
 }

@@ -1,12 +1,15 @@
 //! The columns of projects.
 
+use std::slice;
+
+use client::v1;
 use indicatif::BinaryBytes;
 use serde_json::Value;
 
 use crate::{
     budget,
     command::automation::advice::policy,
-    output::{Column, at, column, counts, figure, list, number, wide, yes_no},
+    output::{Column, at, column, counts, figure, list, number, showing_used, wide, yes_no},
     price,
     spec::disk_limits,
 };
@@ -76,13 +79,21 @@ const FIGURES: [Column; 8] = [
     figure("QUOTA DISK MIB", |row| at(row, "quota.diskMib")),
 ];
 
+const LIMITS_HEADER: &str = "DISK LIMITS";
+
+/// Returns the columns for one project. Its budget and disk limits are shown without `-o wide`.
+pub(super) fn columns_of(project: &v1::Project) -> Vec<Column> {
+    let has_budget = project.budget.as_ref().is_some_and(|it| it.budget_micros.is_some());
+    showing_used(&columns(has_budget), &[LIMITS_HEADER], slice::from_ref(project))
+}
+
 /// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
 pub(super) fn columns(show_budget: bool) -> Vec<Column> {
     let label = wide("COST LABEL", |row| at(row, "costLabel"));
     let nat = wide("NAT SPANS HOSTS", |row| yes_no(row, "natSpansHosts"));
     let budget =
         budget::COLUMNS.iter().chain([&label]).map(|it| Column { wide: !show_budget, ..*it });
-    let limits = wide("DISK LIMITS", |row| disk_limits::format(&row["diskLimits"]));
+    let limits = wide(LIMITS_HEADER, |row| disk_limits::format(&row["diskLimits"]));
     COLUMNS
         .iter()
         .copied()
