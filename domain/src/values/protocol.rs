@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
-/// proposed. Protocol 7 is released and must not change. Protocol 8 is not released yet.
+/// proposed. A released protocol must not change; version 0.2.0 has protocol 8.
 pub const PROTOCOL_VERSION: u32 = 8;
 
 /// The oldest protocol version that was released.
