@@ -53,7 +53,7 @@ snapshots: ## Regenerate test snapshots and transcripts; review the diff.
 
 # The built pages are committed, so that `cargo build` does not need Node.
 .PHONY: web
-web: ## Build the dashboard's pages into web/dist; needs Node 18 and npm.
+web: ## Build the dashboard's pages into web/dist; needs Node 26 and npm.
 	web/dev/run build
 
 .PHONY: pictures

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 90
     # A new release of Rust brings new lints, which must not fail an unrelated change.
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,7 +28,10 @@ jobs:
           persist-credentials: false
       - run: |
           git config --global --add safe.directory "$PWD"
-          apt-get update && apt-get install -y --no-install-recommends nodejs npm python3-venv systemd
+          apt-get update && apt-get install -y --no-install-recommends python3-venv systemd
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: taiki-e/install-action@nextest
       - run: .ci/run

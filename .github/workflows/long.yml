@@ -42,7 +42,10 @@ jobs:
           persist-credentials: false
       - run: |
           git config --global --add safe.directory "$PWD"
-          apt-get update && apt-get install -y --no-install-recommends nodejs npm python3-venv
+          apt-get update && apt-get install -y --no-install-recommends python3-venv
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: taiki-e/install-action@nextest
       - if: matrix.group == 'clients'
         uses: opentofu/setup-opentofu@v1

@@ -400,8 +400,8 @@ fn encode(number: u64, sample: Sample) -> [u8; SLOT_LEN] {
 fn encode_slot<const LEN: usize>(number: u64, values: &[f32]) -> [u8; LEN] {
     let mut slot = [0; LEN];
     slot[..4].copy_from_slice(&number.to_le_bytes()[..4]);
-    for (at, value) in slot[4..].chunks_exact_mut(4).zip(values) {
-        at.copy_from_slice(&value.to_le_bytes());
+    for (at, value) in slot[4..].as_chunks_mut::<4>().0.iter_mut().zip(values) {
+        *at = value.to_le_bytes();
     }
     slot
 }
@@ -455,7 +455,7 @@ fn newest_sample_time(file: &File) -> io::Result<Option<u64>> {
     let step = Step::Seconds10;
     let mut bytes = vec![0; usize::try_from(step.slots() * SLOT_BYTES).unwrap_or(0)];
     file.read_exact_at(&mut bytes, step.start_offset())?;
-    let numbers = bytes.chunks_exact(SLOT_LEN).filter_map(|slot| {
+    let numbers = bytes.as_chunks::<SLOT_LEN>().0.iter().filter_map(|slot| {
         slot.first_chunk().map(|number| u32::from_le_bytes(*number)).filter(|number| *number > 0)
     });
     Ok(numbers.max().map(|number| u64::from(number) * step.seconds()))

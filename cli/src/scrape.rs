@@ -19,8 +19,7 @@ pub(crate) async fn request(
     path: &str,
 ) -> Result<RequestBuilder> {
     let access = access.read()?;
-    // Fails if the provider is installed already, which is harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbing::tls::install_provider();
     let authority = reqwest::Certificate::from_pem(access.authority.as_bytes())?;
     let found = lookup_host(address).await.with_context(|| format!("cannot find {address}"))?;
     let found: Vec<_> = found.collect();

@@ -17,11 +17,9 @@ thread_local! {
 
 /// Returns this thread's free memory to the kernel, at intervals. mimalloc does that only while a thread allocates, so
 /// an idle node would keep the memory of its last load.
-#[allow(unsafe_code, reason = "the mimalloc crate does not wrap this call")]
 pub(crate) fn release_free_memory() {
     if RELEASED_AT.get().elapsed() >= RELEASE_INTERVAL {
         RELEASED_AT.set(Instant::now());
-        // SAFETY: any thread may call it at any time, and it frees no block that is in use.
-        unsafe { libmimalloc_sys::mi_collect(true) };
+        mimalloc::collect(true);
     }
 }

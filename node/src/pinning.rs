@@ -37,7 +37,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// If the server is unreachable or has another authority.
 pub async fn fetch_authority(address: &str, pin: Digest) -> Result<(String, ClusterId), PinError> {
     let unreachable = |error: &dyn std::fmt::Display| PinError::Unreachable(error.to_string());
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = plumbing::tls::provider();
     let recorder =
         Arc::new(CertificateRecorder { provider: provider.clone(), recorded: Mutex::default() });
     let config = rustls::ClientConfig::builder_with_provider(provider)

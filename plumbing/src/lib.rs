@@ -1,7 +1,10 @@
-//! Replaces files atomically, and runs programs with a deadline. This crate knows nothing about clusters or VMs.
+//! Replaces files atomically, runs programs with a deadline, and chooses the cryptography of TLS. This crate knows
+//! nothing about clusters or VMs.
 
 mod file;
 mod program;
+#[cfg(feature = "tls")]
+pub mod tls;
 
 pub use file::{Durability, ReplaceError, Replacement};
 #[cfg(feature = "tokio")]

@@ -26,7 +26,6 @@ use rcgen::{
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
     client::{ResolvesClientCert, Resumption},
-    crypto::CryptoProvider,
     pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject},
     server::{ClientHello, ResolvesServerCert, WebPkiClientVerifier},
     sign::CertifiedKey,
@@ -54,10 +53,6 @@ pub enum IdentityError {
     /// It cannot be parsed, or has the wrong content.
     #[error("{0}")]
     Parse(String),
-}
-
-fn crypto_provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
 }
 
 fn read_error(what: impl std::fmt::Display) -> IdentityError {
@@ -305,12 +300,12 @@ impl Identity {
         self: &Arc<Self>,
         peers_only: bool,
     ) -> Result<ServerConfig, IdentityError> {
-        let builder = ServerConfig::builder_with_provider(crypto_provider())
+        let builder = ServerConfig::builder_with_provider(plumbing::tls::provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?;
         let builder = if peers_only {
             let verifier = WebPkiClientVerifier::builder_with_provider(
                 self.roots.borrow().clone(),
-                crypto_provider(),
+                plumbing::tls::provider(),
             );
             builder.with_client_cert_verifier(verifier.build().map_err(read_error)?)
         } else {
@@ -331,7 +326,7 @@ impl Identity {
     /// # Errors
     /// If rustls rejects the CA certificate.
     pub fn client_config(self: &Arc<Self>) -> Result<ClientConfig, IdentityError> {
-        let mut config = ClientConfig::builder_with_provider(crypto_provider())
+        let mut config = ClientConfig::builder_with_provider(plumbing::tls::provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_root_certificates(self.roots.borrow().clone())
             .with_client_cert_resolver(self.clone());
@@ -362,7 +357,7 @@ fn certified_key(
     // Include the CA certificate, so that a joining node can compare it with the pin in its token.
     let chain = vec![certificate(certificate_pem)?, certificate(authority_pem)?];
     let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read_error)?;
-    Ok(CertifiedKey::from_der(chain, key, &crypto_provider())?)
+    Ok(CertifiedKey::from_der(chain, key, &plumbing::tls::provider())?)
 }
 
 impl ResolvesServerCert for Identity {

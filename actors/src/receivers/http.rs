@@ -89,8 +89,7 @@ impl AlertReceiver {
     }
 
     fn client(&self, identity: Option<Identity>) -> Result<reqwest::Client, reqwest::Error> {
-        // An error only means that rustls has its crypto provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         // A redirect counts as a failed delivery.
         let redirect = reqwest::redirect::Policy::none();
         let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);

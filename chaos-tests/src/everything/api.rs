@@ -117,8 +117,7 @@ pub(crate) struct Api {
 
 impl Api {
     pub(crate) fn new(cluster: &Cluster) -> Result<Api> {
-        // It fails from the second client on.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let access = &cluster.access;
         let nodes = access.endpoints.iter().map(|it| it.parse::<SocketAddr>());
         let nodes = nodes.collect::<Result<Vec<_>, _>>()?;

@@ -103,7 +103,7 @@ fn truncated_response(text: String) -> Response {
 impl Proxy {
     /// Starts a proxy for the cloud at `upstream`.
     pub async fn start(vendor: &'static Vendor, upstream: String) -> Arc<Proxy> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let client = reqwest::Client::builder().no_proxy().build().unwrap();

@@ -64,10 +64,13 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, LineError> {
     let mut documents = Vec::new();
     loop {
         let (event, line) = reader.next()?;
-        if event == Event::StreamEnd {
+        if matches!(event, Event::StreamEnd { .. }) {
             return Ok(documents);
         }
-        if matches!(event, Event::StreamStart | Event::DocumentStart(..) | Event::DocumentEnd) {
+        if matches!(
+            event,
+            Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. }
+        ) {
             continue;
         }
         documents.push(reader.node(event, line)?);
@@ -80,7 +83,7 @@ pub(crate) fn document_starts(text: &str) -> Result<Vec<usize>, LineError> {
     let mut lines = Vec::new();
     for event in events(text) {
         let (event, span) = event.map_err(|error| invalid_yaml(&error))?;
-        if matches!(event, Event::DocumentStart(..)) {
+        if matches!(event, Event::DocumentStart { .. }) {
             lines.push(span.start.line());
         }
     }
@@ -116,29 +119,30 @@ impl<'a> Reader<'a> {
         match self.events.next() {
             Some(Ok((event, span))) => Ok((event, span.start.line())),
             Some(Err(error)) => Err(invalid_yaml(&error)),
-            None => Ok((Event::StreamEnd, 0)),
+            None => Ok((Event::stream_end(), 0)),
         }
     }
 
     fn node(&mut self, event: Event<'a>, line: usize) -> Result<Node, LineError> {
         self.count(NODE_BYTES, line)?;
-        let (value, anchor) = if let Event::Scalar(text, style, anchor, tag) = event {
-            let bare = style == ScalarStyle::Plain && tag.is_none();
-            let null = bare && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
-            (if null { Value::Null } else { Value::Text(text.into_owned()) }, anchor)
-        } else if let Event::SequenceStart(_, anchor, _) = event {
-            (Value::List(self.list()?), anchor)
-        } else if let Event::MappingStart(_, anchor, _) = event {
-            (Value::Fields(self.fields()?), anchor)
-        } else if let Event::Alias(id) = event {
-            let Some(target) = self.anchors.get(&id) else {
-                return line_error(line, "an alias refers to itself; write the value out");
+        let (value, anchor) =
+            if let Event::Scalar { value: text, style, anchor_id, tag, .. } = event {
+                let bare = matches!(style, ScalarStyle::Plain { .. }) && tag.is_none();
+                let null = bare && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
+                (if null { Value::Null } else { Value::Text(text.into_owned()) }, anchor_id)
+            } else if let Event::SequenceStart { anchor_id, .. } = event {
+                (Value::List(self.list()?), anchor_id)
+            } else if let Event::MappingStart { anchor_id, .. } = event {
+                (Value::Fields(self.fields()?), anchor_id)
+            } else if let Event::Alias { anchor_id: id, .. } = event {
+                let Some(target) = self.anchors.get(&id) else {
+                    return line_error(line, "an alias refers to itself; write the value out");
+                };
+                self.count(bytes_of(target), line)?;
+                (self.anchors[&id].value.clone(), 0)
+            } else {
+                return line_error(line, "a value is missing");
             };
-            self.count(bytes_of(target), line)?;
-            (self.anchors[&id].value.clone(), 0)
-        } else {
-            return line_error(line, "a value is missing");
-        };
         let node = Node { line, value };
         if anchor != 0 {
             self.count(bytes_of(&node), line)?;
@@ -151,7 +155,7 @@ impl<'a> Reader<'a> {
         let mut items = Vec::new();
         loop {
             let (event, line) = self.next()?;
-            if event == Event::SequenceEnd {
+            if matches!(event, Event::SequenceEnd { .. }) {
                 return Ok(items);
             }
             items.push(self.node(event, line)?);
@@ -162,7 +166,7 @@ impl<'a> Reader<'a> {
         let (mut entries, mut names, mut merged) = (Vec::new(), HashSet::new(), Vec::new());
         loop {
             let (event, line) = self.next()?;
-            if event == Event::MappingEnd {
+            if matches!(event, Event::MappingEnd { .. }) {
                 break;
             }
             let Value::Text(name) = self.node(event, line)?.value else {

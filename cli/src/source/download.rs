@@ -67,8 +67,7 @@ pub(crate) async fn text(url: &str) -> Result<String> {
 }
 
 async fn get(url: &str, redirects: Policy) -> Result<reqwest::Response> {
-    // Fails if the provider is installed already, which is harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbing::tls::install_provider();
     let client = reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
         .read_timeout(READ_TIMEOUT)

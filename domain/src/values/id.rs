@@ -98,8 +98,8 @@ impl Digest {
         let part_hashes = parts.iter().flat_map(|part| XxHash3_128::oneshot(part).to_be_bytes());
         let part_hashes: Vec<u8> = part_hashes.collect();
         let mut halves = [0; 32];
-        for (seed, half) in (0..).zip(halves.chunks_exact_mut(16)) {
-            half.copy_from_slice(&XxHash3_128::oneshot_with_seed(seed, &part_hashes).to_be_bytes());
+        for (seed, half) in (0..).zip(halves.as_chunks_mut().0) {
+            *half = XxHash3_128::oneshot_with_seed(seed, &part_hashes).to_be_bytes();
         }
         Digest(halves)
     }
@@ -130,7 +130,7 @@ impl Digest {
         if text.len() != 64 || !text.is_ascii() {
             return None;
         }
-        for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
+        for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().as_chunks::<2>().0) {
             *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
         }
         Some(Digest(bytes))
@@ -141,10 +141,8 @@ impl std::fmt::Display for Digest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // Each audit record has one, and formatting byte by byte took a third of its time.
         let mut text = [0; 64];
-        for (pair, byte) in text.chunks_exact_mut(2).zip(self.0) {
-            pair.copy_from_slice(
-                &[byte >> 4, byte & 15].map(|it| b"0123456789abcdef"[usize::from(it)]),
-            );
+        for (pair, byte) in text.as_chunks_mut().0.iter_mut().zip(self.0) {
+            *pair = [byte >> 4, byte & 15].map(|it| b"0123456789abcdef"[usize::from(it)]);
         }
         f.write_str(str::from_utf8(&text).map_err(|_| std::fmt::Error)?)
     }

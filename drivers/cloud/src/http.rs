@@ -44,8 +44,7 @@ const BODY_BYTES_MAX: usize = 32 << 20;
 
 /// Configures a client with a timeout and without retries, redirects or proxies.
 pub fn client_builder(timeout: Duration) -> reqwest::ClientBuilder {
-    // Installs the crypto provider of rustls. The error only means that one is installed already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbing::tls::install_provider();
     reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
         .timeout(timeout)

@@ -146,8 +146,7 @@ impl NovaCron {
     pub(crate) async fn logged_bytes(&self) -> Result<u64> {
         const COUNTER: &str = "novacron_log_written_bytes_total ";
         let access = &self.cluster.access;
-        // An error only means that rustls has its crypto provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let authority = reqwest::Certificate::from_pem(access.authority.as_bytes())?;
         let client = reqwest::Client::builder().tls_certs_only([authority]).timeout(TIMEOUT);
         let client = client.no_proxy().build()?;

@@ -33,8 +33,7 @@ impl Rest {
     }
 
     fn new(client: ClientBuilder, address: &str, bearer: String) -> Result<Rest> {
-        // An error only means that rustls has its crypto provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let client = client.timeout(TIMEOUT).no_proxy().build()?;
         Ok(Rest { client, base: format!("https://{address}"), bearer })
     }

@@ -22,7 +22,7 @@ use anyhow::{Context, Result, ensure};
 use novacron_lab::rpc::{FaultInjection, HEADER_BYTES, MESSAGE_BYTES_MAX, Message, MessageFault};
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
-    crypto::{CryptoProvider, ring},
+    crypto::CryptoProvider,
     pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject},
     version::TLS13,
 };
@@ -74,7 +74,7 @@ async fn main() -> Result<()> {
 fn tls_configs(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
     let certificate = |name: &str| CertificateDer::from_pem_file(pki.join(name));
     let key = |name: &str| PrivateKeyDer::from_pem_file(pki.join(name));
-    let provider: Arc<CryptoProvider> = Arc::new(ring::default_provider());
+    let provider: Arc<CryptoProvider> = plumbing::tls::provider();
     let mut server = ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&[&TLS13])?
         .with_no_client_auth()

@@ -52,7 +52,7 @@ fn is_admitted(authorities: &str, certificate: &str) -> bool {
     for authority in CertificateDer::pem_slice_iter(authorities.as_bytes()) {
         roots.add(authority.unwrap()).unwrap();
     }
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = plumbing::tls::provider();
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).unwrap();
     verifier.build().unwrap().verify_client_cert(&certificate, &[], UnixTime::now()).is_ok()

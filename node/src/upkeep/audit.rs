@@ -24,7 +24,7 @@ async fn with_trail<T: Send + 'static>(
 pub(super) async fn run(node: Arc<Upkeep>) {
     let [mut writing, mut reporting]: [LastFailure; 2] = Default::default();
     let mut is_checked = false;
-    for second in 1.. {
+    for second in 1..=u64::MAX {
         next_second().await;
         if node.store.view().state.has(Feature::Audit) {
             writing.report("write the audit trail", write(&node, second).await);
@@ -83,7 +83,7 @@ pub(super) async fn fill_gaps(node: Arc<Upkeep>) {
     const DELAY_TURNS_MAX: u64 = 60;
     let mut failure = LastFailure::default();
     let mut searches = BTreeMap::<Chain, Search>::new();
-    for turn in 0.. {
+    for turn in 0..=u64::MAX {
         next_second().await;
         for (chain, head) in node.store.copied_audit_chains() {
             let search = searches.entry(chain).or_default();

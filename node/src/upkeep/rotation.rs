@@ -19,11 +19,11 @@ pub(super) async fn run(node: Arc<Upkeep>) {
     const RENEWAL_S: u64 = 60;
     const RELOAD_S: u64 = 5;
     let [mut renewal, mut reload, mut rotation]: [LastFailure; 3] = Default::default();
-    for second in 0.. {
-        if u64::is_multiple_of(second, RENEWAL_S) {
+    for second in 0..=u64::MAX {
+        if second.is_multiple_of(RENEWAL_S) {
             renewal.report("renew the node's certificate", renew(&node));
         }
-        if u64::is_multiple_of(second, RELOAD_S) {
+        if second.is_multiple_of(RELOAD_S) {
             reload.report("load api.certificate", node.certificates.reload());
         }
         if node.files.authority.keys().next.is_some()

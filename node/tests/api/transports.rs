@@ -141,7 +141,7 @@ pub(crate) async fn connect(lab: &Lab, node: usize) -> TlsStream<TcpStream> {
     let access = &lab.cluster.access;
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(access.authority.as_bytes()).unwrap()).unwrap();
-    let provider = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+    let provider = plumbing::tls::provider();
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

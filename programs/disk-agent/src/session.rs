@@ -102,8 +102,7 @@ impl Agent {
         roots.add_parsable_certificates(
             CertificateDer::pem_slice_iter(self.ca_pem.as_bytes()).flatten(),
         );
-        let config =
-            ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let config = ClientConfig::builder_with_provider(plumbing::tls::provider());
         let config = config.with_safe_default_protocol_versions().map_err(Error::other)?;
         let config = Arc::new(config.with_root_certificates(roots).with_no_client_auth());
         let Agent { server_name, key, .. } = self;

@@ -8,11 +8,11 @@ use client::Error;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 
 use super::{
     derived::words_of,
     journal::{Journal, Shared},
+    private::short_digest,
     scope,
     snapshots::Destroyed,
     value::has_unknown,
@@ -199,7 +199,7 @@ impl Memory {
 }
 
 fn digest(word: &str) -> String {
-    format!("{:.8x}", Sha256::digest(word))
+    short_digest(word, 4)
 }
 
 /// Like [`key`], but a snapshot's name has that of its VM. A project counts only if the name is unique within it.

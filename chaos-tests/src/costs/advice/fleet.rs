@@ -87,7 +87,8 @@ impl Fleet {
         let mut services: Vec<_> = rows(include_str!("services.csv")).collect();
         random.shuffle(&mut services);
         for (service, row) in services.iter().enumerate() {
-            for (number, columns) in row[1..].chunks_exact(3).take(count - vms.len()).enumerate() {
+            let (machines, _) = row[1..].as_chunks::<3>();
+            for (number, columns) in machines.iter().take(count - vms.len()).enumerate() {
                 let vm = FleetVm {
                     region: row[0],
                     machine_type: columns[2],

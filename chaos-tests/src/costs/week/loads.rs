@@ -22,7 +22,7 @@ impl Loads {
         let mut all = <[Loads; 3]>::default();
         for line in include_str!("loads.csv").lines().filter(|line| !line.starts_with('#')) {
             let values = line.split(',').map(str::parse).collect::<Result<Vec<f32>, _>>()?;
-            for (loads, pair) in all.iter_mut().zip(values.chunks_exact(2)) {
+            for (loads, pair) in all.iter_mut().zip(values.as_chunks::<2>().0) {
                 loads.0.push((pair[0], pair[1]));
             }
         }

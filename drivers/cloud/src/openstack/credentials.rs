@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rustls::{ClientConfig, crypto::ring};
+use rustls::ClientConfig;
 use serde::Deserialize;
 
 use super::openrc;
@@ -87,15 +87,17 @@ pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfi
     if roots.is_empty() {
         return Ok(None);
     }
-    let config = ClientConfig::builder_with_provider(ring::default_provider().into())
+    let config = ClientConfig::builder_with_provider(plumbing::tls::provider())
         .with_safe_default_protocol_versions()
         .map_err(|error| InputError(format!("cannot prepare TLS: {error}")))?;
     Ok(Some(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
 fn read_clouds_yaml(text: &str, profile: &str) -> Result<Parsed, InputError> {
+    // Files from templates often quote their booleans.
+    let options = serde_saphyr::options! { coerce_quoted_scalars: true };
     // The parser's own message shows the line, and with it a password.
-    let file: File = serde_saphyr::from_str(text).map_err(|error| {
+    let file: File = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
         let line = error.location().map(|it| format!(" (see line {})", it.line()));
         let line = line.unwrap_or_default();
         InputError(format!(
@@ -252,6 +254,11 @@ mod tests {
             (&ONE.replace("      project_name", "    project_name"), "", Ok("PASSWORD")),
             (&format!("{ONE}{DAMAGED}"), "", Err("append the file that cacert names")),
             (&format!("{OPENRC}export OS_CACERT=$HOME/ca.pem\n"), "", Ok("PASSWORD")),
+            (
+                &format!("{ONE}    networks: [{{name: a, default_interface: 'true'}}]\n"),
+                "",
+                Ok("PASSWORD"),
+            ),
             (TOKEN, "", Err("auth_type must be")),
             ("clouds: {}", "", Err("no cloud below")),
             ("clouds:\n  one:\n    auth: hunter2\n", "", Err("see line 3")),

@@ -30,7 +30,7 @@ impl Flavor {
         let arm = self.extra_specs.iter().any(|(name, value)| {
             (name.ends_with("ARCH_AARCH64") && value == "required") || value.ends_with("aarch64")
         });
-        Some(Offer {
+        (!self.is_disabled).then(|| Offer {
             // OpenStack has no prices, and a price of 0 is never chosen. This nominal one puts the smallest flavor
             // first, until an admin sets another.
             price_micros_per_hour: u64::from(self.vcpus) + u64::from(self.ram.div_ceil(1024)),
@@ -42,6 +42,5 @@ impl Flavor {
             spot_price_micros_per_hour: 0,
             disk_mib: self.disk.saturating_mul(1024),
         })
-        .filter(|_| !self.is_disabled)
     }
 }

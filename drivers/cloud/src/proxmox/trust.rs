@@ -7,7 +7,7 @@ use domain::id::Digest;
 use rustls::{
     ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
-    crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature},
+    crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature},
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
 
@@ -22,7 +22,7 @@ pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfi
     if pinned.is_empty() && authorities.is_empty() {
         return Ok(None);
     }
-    let provider = Arc::new(ring::default_provider());
+    let provider = plumbing::tls::provider();
     let config = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .map_err(|error| InputError(format!("cannot prepare TLS: {error}")))?;

@@ -33,7 +33,7 @@ struct ProxyState {
 
 /// Starts the proxy for the moto at `upstream`, and returns its URL.
 pub async fn start_proxy(upstream: String) -> String {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbing::tls::install_provider();
     let (client, state) = (reqwest::Client::new(), Mutex::default());
     let ec2 = Arc::new(Ec2Proxy { upstream, client, state });
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();

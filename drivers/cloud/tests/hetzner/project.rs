@@ -44,7 +44,7 @@ struct ExtraFields {
 impl ProjectProxy {
     /// Starts the proxy for the cloudalone at `upstream`.
     pub async fn start_proxy(upstream: &str) -> Arc<ProjectProxy> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
         let (client, state) = (reqwest::Client::new(), Mutex::default());

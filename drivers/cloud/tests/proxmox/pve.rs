@@ -38,7 +38,7 @@ pub struct PveProxy {
 impl PveProxy {
     /// Starts the proxy for the fakepve at `upstream`, trusting its certificate.
     pub async fn start_proxy(upstream: String, certificate: &[u8]) -> Arc<PveProxy> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbing::tls::install_provider();
         let certificate = reqwest::Certificate::from_pem(certificate).unwrap();
         let client = reqwest::Client::builder().tls_certs_only([certificate]).build().unwrap();
         let ticket = client.post(format!("{upstream}/api2/json/access/ticket"));

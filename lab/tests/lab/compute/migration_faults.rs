@@ -75,9 +75,7 @@ impl Trials {
             fault.inject(&mut self.cluster, &self.client, &guest.id, at, &operation).await;
         let hit_step = match case.when {
             When::Switch if reached => Some("switch"),
-            When::Switch | When::Message | When::Step(..) => {
-                Some(&*seen.step).filter(|_| !seen.done)
-            }
+            When::Switch | When::Message | When::Step(..) => (!seen.done).then_some(&*seen.step),
         };
         self.tally.record_hit(fault, hit_step, injected.hit && reached);
         let ended = self.await_end(guest, case, (injected.killed_node, proxy), &operation).await?;

@@ -34,7 +34,7 @@ async fn connect(cluster: &Cluster) -> TlsStream<TcpStream> {
     let access = &cluster.access;
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(access.authority.as_bytes()).unwrap()).unwrap();
-    let provider = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+    let provider = plumbing::tls::provider();
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -93,11 +93,10 @@ async fn transmit(
     let mut roots = RootCertStore::empty();
     let pem = receiver.ca_pem.as_deref().unwrap_or_default();
     roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
-    let config =
-        ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
-            .with_safe_default_protocol_versions()?
-            .with_root_certificates(roots)
-            .with_client_cert_resolver(own.clone());
+    let config = ClientConfig::builder_with_provider(plumbing::tls::provider())
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_client_cert_resolver(own.clone());
 
     let url: http::Uri = receiver.url.parse()?;
     let host = url.host().context("the URL has no host")?.trim_matches(['[', ']']);

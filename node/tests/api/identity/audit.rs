@@ -221,9 +221,7 @@ async fn start_receivers() -> (Arc<Mutex<String>>, [AlertReceiver; 2]) {
     let router = Router::new()
         .route("/", post(async move |body: String| text.lock().unwrap().push_str(&body)));
     tokio::spawn(async move { axum::serve(http, router).await });
-    let config = rustls::ServerConfig::builder_with_provider(
-        rustls::crypto::ring::default_provider().into(),
-    );
+    let config = rustls::ServerConfig::builder_with_provider(plumbing::tls::provider());
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let key = own.signing_key.serialize_der().try_into().unwrap();
     let tls = TlsAcceptor::from(Arc::new(

@@ -13,7 +13,7 @@ use tokio::{io::AsyncReadExt, net::TcpStream};
 use tokio_rustls::{
     TlsConnector,
     rustls::{
-        self, ClientConfig, RootCertStore,
+        ClientConfig, RootCertStore,
         pki_types::{CertificateDer, pem::PemObject},
     },
 };
@@ -34,8 +34,7 @@ pub(super) async fn connect(
 ) -> std::io::Result<tokio_rustls::client::TlsStream<TcpStream>> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authority.as_bytes()).flatten());
-    let config =
-        ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let config = ClientConfig::builder_with_provider(plumbing::tls::provider());
     let config =
         config.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots);
     let config = match thief {

@@ -8,11 +8,11 @@ use std::{cell::Cell, io, time::Duration};
 
 use anyhow::{Context, Result};
 use netlink_packet_core::{
-    NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NLMSG_DONE, NLMSG_ERROR, NetlinkBuffer, NetlinkMessage,
-    parse_i32,
+    Emitable, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkBuffer, NetlinkMessage, parse_i32,
 };
 use netlink_packet_route::RouteNetlinkMessage;
-use netlink_sys::{Socket, SocketAddr, protocols::NETLINK_ROUTE};
+use netlink_sys::{Socket, SocketAddr};
+use nix::libc::{NETLINK_ROUTE, NLMSG_DONE, NLMSG_ERROR};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The acknowledgements of one batch must fit into the socket's buffer.
@@ -30,7 +30,7 @@ pub struct Netlink {
 }
 
 /// Opens a netlink socket in the calling thread's namespace.
-pub fn connect(protocol: isize) -> Result<Socket> {
+pub fn connect(protocol: i32) -> Result<Socket> {
     let socket = Socket::new(protocol).context("cannot open a netlink socket")?;
     socket.connect(&SocketAddr::new(0, 0))?;
     socket2::SockRef::from(&socket).set_read_timeout(Some(TIMEOUT))?;
@@ -42,7 +42,7 @@ impl Netlink {
         let socket = connect(NETLINK_ROUTE)?;
         socket.set_cap_ack(true)?;
         // Only then does the kernel filter dumps. A host may have a million routes.
-        socket.set_netlink_get_strict_chk(true)?;
+        socket.set_netlink_strict_chk(true)?;
         Ok(Netlink { socket, sequence: Cell::new(0) })
     }
 
@@ -96,10 +96,8 @@ impl Netlink {
             let mut message = NetlinkMessage::from(message);
             message.header.flags = NLM_F_REQUEST | flags;
             message.header.sequence_number = self.sequence.get();
-            message.finalize();
-            let start = bytes.len();
-            bytes.resize(start + message.buffer_len().next_multiple_of(4), 0);
-            message.serialize(&mut bytes[start..]);
+            message.emit(&mut bytes).map_err(io::Error::other)?;
+            bytes.resize(bytes.len().next_multiple_of(4), 0);
             count += 1;
         }
         self.socket.send(&bytes, 0)?;
@@ -107,19 +105,15 @@ impl Netlink {
     }
 
     /// Passes the type and payload of each response to `handle`, until that returns true.
-    fn receive(&self, mut handle: impl FnMut(u16, &[u8]) -> bool) -> io::Result<()> {
-        let mut bytes = Vec::with_capacity(RECEIVE_BYTES);
+    fn receive(&self, mut handle: impl FnMut(i32, &[u8]) -> bool) -> io::Result<()> {
+        let mut bytes = vec![0; RECEIVE_BYTES];
         loop {
-            bytes.clear();
-            match self.socket.recv(&mut bytes, 0) {
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                received => received?,
-            };
-            let mut rest = bytes.as_slice();
+            let received = self.socket.recv(&mut bytes, 0)?;
+            let mut rest = &bytes[..received];
             while !rest.is_empty() {
-                let message = NetlinkBuffer::new_checked(rest).map_err(io::Error::other)?;
+                let message = NetlinkBuffer::new(rest).map_err(io::Error::other)?;
                 if message.sequence_number() == self.sequence.get()
-                    && handle(message.message_type(), message.payload())
+                    && handle(message.message_type().into(), message.payload())
                 {
                     return Ok(());
                 }

@@ -10,8 +10,11 @@ use std::{
 
 use anyhow::{Context, Result};
 use domain::network::Prefix;
-use netlink_packet_core::{NLM_F_REQUEST, NetlinkBuffer, NlasIterator, parse_u32_be};
-use netlink_sys::{Socket, protocols::NETLINK_NETFILTER};
+use netlink_packet_core::{
+    DefaultMessage, Emitable, NLM_F_REQUEST, NetlinkMessage, NlasIterator, parse_u32_be,
+};
+use netlink_sys::Socket;
+use nix::libc::NETLINK_NETFILTER;
 
 use crate::{log, netlink, netns::Netns, program};
 
@@ -148,17 +151,18 @@ impl Rules {
         /// `NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN`.
         const GET_GENERATION: u16 = 0x0a10;
         const NFTA_GEN_ID: u16 = 1;
-        // A netlink header, and four bytes of netfilter's.
-        let mut request = [0; 20];
-        let mut header = NetlinkBuffer::new(&mut request);
-        header.set_length(20);
-        header.set_message_type(GET_GENERATION);
-        header.set_flags(NLM_F_REQUEST);
+
+        // The payload is only netfilter's header.
+        let mut message = NetlinkMessage::from(DefaultMessage::new(GET_GENERATION, vec![0; 4]));
+        message.header.flags = NLM_F_REQUEST;
+        let mut request = Vec::new();
+        message.emit(&mut request)?;
         self.socket.send(&request, 0)?;
+
         let (response, _) = self.socket.recv_from_full()?;
-        let id = NlasIterator::new(response.get(request.len()..).unwrap_or_default())
-            .map_while(Result::ok)
-            .find(|attribute| attribute.kind() == NFTA_GEN_ID);
+        let attributes = NlasIterator::new(response.get(request.len()..).unwrap_or_default());
+        let mut attributes = attributes.into_iter().flatten();
+        let id = attributes.find(|attribute| attribute.kind_bare() == NFTA_GEN_ID);
         Ok(parse_u32_be(id.context("the kernel has no nftables")?.value())?)
     }
 }

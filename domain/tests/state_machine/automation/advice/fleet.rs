@@ -224,7 +224,7 @@ impl Fleet {
                 } else {
                     machine.machine_type = wanted;
                     report.generation =
-                        Some(vm.generation).filter(|_| !self.faults.contains(&Fault::NewDriver));
+                        (!self.faults.contains(&Fault::NewDriver)).then_some(vm.generation);
                 }
                 (report.reboots, report.starts) = (vm.reboots, row.starts + 1);
                 machine.observed = ObservedState::Running;

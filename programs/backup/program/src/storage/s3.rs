@@ -100,7 +100,7 @@ fn regional(endpoint: &str, region: &str) -> String {
 }
 
 fn client(ca_pem: &str) -> Result<reqwest::Client> {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbing::tls::install_provider();
     let certificates = Certificate::from_pem_bundle(ca_pem.as_bytes()).unwrap_or_default();
     if certificates.is_empty() && !ca_pem.is_empty() {
         return Err(permanent("the store's ca_pem must be certificates in PEM format"));

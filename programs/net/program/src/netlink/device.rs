@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io, net::Ipv6Addr};
 use domain::{network::GATEWAY_MAC, vm::Mac};
 use net_protocol::{Counters, tunnel};
 use netlink_packet_core::{
-    Emitable, NLM_F_CREATE, NLM_F_EXCL, NlasIterator, parse_mac, parse_string, parse_u32,
+    NLM_F_CREATE, NLM_F_EXCL, NlasIterator, parse_mac, parse_string, parse_u32,
 };
 use netlink_packet_route::{
     RouteNetlinkMessage,
@@ -86,7 +86,7 @@ impl Netlink {
     pub fn create_uplink(&self, shared: &Netns) -> io::Result<()> {
         let mut peer = named(layout::UPLINK, layout::UPLINK_MAC);
         peer.attributes.push(LinkAttribute::NetNsFd(shared.descriptor()));
-        let data = InfoData::Veth(InfoVeth::Peer(peer));
+        let data = InfoData::Veth(vec![InfoVeth::Peer(peer)]);
         let info = vec![LinkInfo::Kind(InfoKind::Veth), LinkInfo::Data(data)];
         self.create(named(layout::DOWNLINK, layout::DOWNLINK_MAC), info)
     }
@@ -158,21 +158,24 @@ fn indexed(device: &Device) -> LinkMessage {
 
 /// Reads only the attributes that are needed: a newer kernel's other attributes must not hide a device.
 fn parse(payload: &[u8]) -> Option<(String, Device, Counters)> {
+    /// The size of the kernel's `ifinfomsg`.
+    const HEADER_BYTES: usize = 16;
+
     let header = LinkHeader::parse(payload).ok()?;
     let is_up = header.flags.contains(LinkFlags::Up);
     let mut device = Device { index: header.index, is_up, ..Device::default() };
     let (mut name, mut counters) = (None, Counters::default());
-    for attribute in NlasIterator::new(payload.get(header.buffer_len()..)?).map_while(Result::ok) {
+    for attribute in NlasIterator::new(payload.get(HEADER_BYTES..)?).ok()? {
         let value = attribute.value();
-        match attribute.kind() {
+        match attribute.kind_bare() {
             IFLA_IFNAME => name = parse_string(value).ok(),
             IFLA_MTU => device.mtu = parse_u32(value).ok()?,
             IFLA_ADDRESS => device.mac = parse_mac(value).ok().map(Mac::from_bytes),
             IFLA_IFALIAS => device.alias = parse_string(value).unwrap_or_default(),
             IFLA_LINKINFO => {
-                let mut info = NlasIterator::new(value).map_while(Result::ok);
+                let mut info = attribute.nlas().ok()?;
                 device.is_vxlan =
-                    info.any(|it| it.kind() == IFLA_INFO_KIND && it.value() == b"vxlan\0");
+                    info.any(|it| it.kind_bare() == IFLA_INFO_KIND && it.value() == b"vxlan\0");
             }
             IFLA_STATS64 => {
                 let stats = Stats64::parse(value).ok()?;

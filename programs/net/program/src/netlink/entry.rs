@@ -202,7 +202,7 @@ fn address_message(device: u32, address: IpAddr) -> AddressMessage {
     message.header.family = family(address.is_ipv4());
     message.header.index = device;
     message.header.prefix_len = if address.is_ipv4() { 32 } else { 64 };
-    message.header.flags.set(AddressHeaderFlags::Nodad, address.is_ipv6());
+    message.header.flags.set(AddressHeaderFlags::NoDad, address.is_ipv6());
     message.attributes = vec![AddressAttribute::Local(address), AddressAttribute::Address(address)];
     message
 }
@@ -239,7 +239,7 @@ fn route_message(table: u32, prefix: Prefix, metric: u32, hop: Hop) -> RouteMess
             message.attributes.push(RouteAttribute::Oif(device));
         }
         Hop::Gateway { device, address, mtu } => {
-            message.header.flags = RouteFlags::Onlink;
+            message.header.flags = RouteFlags::OnLink;
             message.attributes.push(RouteAttribute::Oif(device));
             message.attributes.push(RouteAttribute::Gateway(address.into()));
             let metrics = mtu.map(|mtu| RouteAttribute::Metrics(vec![RouteMetric::Mtu(mtu)]));

@@ -225,7 +225,9 @@ fn ordinary_exports_arrive_whole_and_damaged_ones_are_refused() {
     let convert = |format: &str| format!("qemu-img convert -f raw -O {format} raw d");
     let stream = convert("vmdk -o subformat=streamOptimized");
     let cut = |file: &str| format!("; truncate -s -500000 {file}");
-    let sum = format!("echo 'SHA256(d)= {:x}' >vm.mf", sha2::Sha256::digest(&disk));
+    let digest: String =
+        sha2::Sha256::digest(&disk).iter().map(|byte| format!("{byte:02x}")).collect();
+    let sum = format!("echo 'SHA256(d)= {digest}' >vm.mf");
 
     // A script that makes the disk `d`, and the result.
     for (script, expected) in [

@@ -1,0 +1,21 @@
+//! The cryptography of all TLS connections.
+
+use std::sync::Arc;
+
+use rustls::crypto::CryptoProvider;
+
+/// Returns the provider for a rustls configuration. It has no post-quantum key exchange.
+#[must_use]
+#[expect(
+    deprecated,
+    reason = "tonic, rcgen and our own code use ring; aws-lc would be a second C library"
+)]
+pub fn provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
+/// Makes [`provider`] the process's default, which reqwest needs. Later calls do nothing.
+pub fn install_provider() {
+    // The error only means that it is installed already.
+    let _ = Arc::unwrap_or_clone(provider()).install_default();
+}
