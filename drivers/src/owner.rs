@@ -114,6 +114,8 @@ pub fn is_orphan_id(id: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
     use super::*;
@@ -135,7 +137,7 @@ mod tests {
         // Fields from a newer release are ignored.
         let text = std::fs::read_to_string(directory.join(OWNER_FILE)).unwrap();
         std::fs::write(directory.join(OWNER_FILE), text.replacen('{', "{\"more\":1,", 1)).unwrap();
-        assert!(matches!(read(directory).unwrap(), Ownership::Marked(_)));
+        assert_matches!(read(directory).unwrap(), Ownership::Marked(_));
         std::fs::write(directory.join(OWNER_FILE), "{").unwrap();
         assert!(read(directory).unwrap_err().to_string().contains("remove it"));
     }

@@ -232,6 +232,8 @@ fn close_frame(close_reason: CloseReason) -> Option<CloseFrame> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use futures_util::{sink, stream};
 
     use super::*;
@@ -282,7 +284,7 @@ mod tests {
             let (input, _messages) = mpsc::channel(1);
             let close_reason =
                 copy_streams(&mut to, &mut from, &input, Box::pin(stream::pending())).await;
-            assert!(matches!(close_reason, CloseReason::TimedOut), "{close_reason:?}");
+            assert_matches!(close_reason, CloseReason::TimedOut);
             assert_eq!(started_at.elapsed().as_secs(), expected);
             for _ in 0..2 {
                 assert_eq!(pings.try_recv(), Ok(Message::Ping(Bytes::new())));

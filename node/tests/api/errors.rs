@@ -4,7 +4,7 @@
 //! is a VM with 1 vCPU, 64 MiB and the image `tiny`. `client_as(role, name)` creates a credential. A `mutation` carries
 //! the request id that makes a retry safe. A revision is a position in the log, with the epoch in its top 16 bits.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{assert_matches, collections::BTreeSet, time::Duration};
 
 use client::v1;
 use eventually::{LIMIT, Wait};
@@ -217,7 +217,7 @@ async fn queued_operation_explains_why_it_waits() {
         let waited = client.wait(&outcome.operation, Duration::from_millis(500), |seen| {
             message = seen.clone();
         });
-        assert!(matches!(waited.await, Err(client::Error::Timeout(_))));
+        assert_matches!(waited.await, Err(client::Error::Timeout(_)));
         wait.pause(format!("{message:?}")).await;
     }
     assert_eq!((message.status.as_str(), message.done), ("queued", false));

@@ -1,5 +1,7 @@
 //! Forecasts, the scaling policy and the capacity forecast.
 
+use std::assert_matches;
+
 use domain::host::Capacity;
 use novacron_planner::{
     capacity::{DAY_S, Trend, WhatIf, WhatIfError, daily_peaks, totals},
@@ -133,9 +135,9 @@ fn trend_says_when_capacity_is_full() {
     assert_eq!(days_until(&[27, 28, 29, 30], steady), None, "day 30 is in the future");
     assert_eq!(days_until(&month, |day| 500.0 - day as f32), Some([None; 3]));
     let import = days_until(&month, |day| if day < 3 { 0.0 } else { 400.0 });
-    assert!(matches!(import, Some([Some(_), None, None])), "{import:?}");
+    assert_matches!(import, Some([Some(_), None, None]));
     let uneven = days_until(&month, |day| 10.0 * (day as f32 + noise(day)));
-    assert!(matches!(uneven, Some([Some(35..=55), Some(57..=63), Some(66..=110)])), "{uneven:?}");
+    assert_matches!(uneven, Some([Some(35..=55), Some(57..=63), Some(66..=110)]));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::{
+    assert_matches,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::Duration,
@@ -128,12 +129,12 @@ fn guests_are_killed_only_when_the_lease_expires() {
     let mut foreign = host.start_guest("c", "type=1,manufacturer=Somebody");
     let mut elsewhere = other.start_guest("a", NORMAL_SMBIOS);
     // Before the first lease no guest may start.
-    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(5)), Err(Error::Refused(_)));
     host.hold(5, 4 * SECOND);
     host.ask(may_execute(5)).unwrap();
-    assert!(matches!(host.ask(may_execute(4)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(4)), Err(Error::Refused(_)));
     // The guard refuses a guest that it cannot find, since it could not kill it.
-    assert!(matches!(host.ask(Request::MayExecute(5, "z".to_owned())), Err(Error::Refused(_))));
+    assert_matches!(host.ask(Request::MayExecute(5, "z".to_owned())), Err(Error::Refused(_)));
     std::thread::sleep(2 * SECOND);
     assert!(is_running(&mut guest), "ended while the lease held");
     host.hold(5, 5 * SECOND);
@@ -142,13 +143,13 @@ fn guests_are_killed_only_when_the_lease_expires() {
     std::thread::sleep(5 * SECOND / 2);
     assert!(is_running(&mut guest), "ended while the lease held");
     await_exit(&mut guest);
-    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(5)), Err(Error::Refused(_)));
     // A guest started after the deadline is killed too, until a new lease is granted.
     await_exit(&mut host.start_guest("d", NORMAL_SMBIOS));
     host.hold(6, 30 * SECOND);
-    assert!(matches!(host.ask(may_execute(5)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(5)), Err(Error::Refused(_)));
     let stale = Request::Hold(Renewal { lease: 5, requested_at: since_boot(), ttl: 30 * SECOND });
-    assert!(matches!(host.ask(stale), Err(Error::Refused(_))));
+    assert_matches!(host.ask(stale), Err(Error::Refused(_)));
     let mut again = host.start_guest("e", NORMAL_SMBIOS);
     std::thread::sleep(SECOND / 2);
     for kept in [&mut again, &mut spared, &mut foreign, &mut elsewhere] {
@@ -175,7 +176,7 @@ fn restarted_guard_keeps_its_deadline() {
     host.hold(8, SECOND);
     host.restart();
     await_exit(&mut guest);
-    assert!(matches!(host.ask(may_execute(8)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(8)), Err(Error::Refused(_)));
 }
 
 #[test]
@@ -184,13 +185,13 @@ fn dismissed_guard_kills_no_guests() {
     host.hold(7, 4 * SECOND);
     let mut guest = host.start_guest("a", NORMAL_SMBIOS);
     // The holder of an earlier lease cannot dismiss the guard.
-    assert!(matches!(host.ask(Request::Dismiss(6)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(Request::Dismiss(6)), Err(Error::Refused(_)));
     host.ask(Request::Dismiss(7)).unwrap();
     std::thread::sleep(9 * SECOND / 2);
     host.restart();
     std::thread::sleep(SECOND / 2);
     assert!(is_running(&mut guest), "a dismissed guard killed the guest");
-    assert!(matches!(host.ask(may_execute(7)), Err(Error::Refused(_))));
+    assert_matches!(host.ask(may_execute(7)), Err(Error::Refused(_)));
     // A renewal puts the guard back in use.
     host.hold(7, SECOND);
     await_exit(&mut guest);

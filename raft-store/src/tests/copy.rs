@@ -1,6 +1,6 @@
 //! The copy in sled: it follows the state, and is rebuilt when damaged.
 
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{assert_matches, path::Path, sync::Arc, time::Duration};
 
 use domain::{
     Revision,
@@ -88,7 +88,7 @@ fn copy_in_an_older_format_is_rebuilt() {
     let key = [b"e".as_slice(), &Revision::new(1, 20).as_u64().to_be_bytes()].concat();
     db.insert(key, b"one event").unwrap();
     drop(db);
-    assert!(matches!(load(directory.path()).unwrap_err(), CopyError::Invalid(_)));
+    assert_matches!(load(directory.path()).unwrap_err(), CopyError::Invalid(_));
     run_writer(directory.path(), &[40], None);
     assert_eq!(load(directory.path()).unwrap(), view(40));
 }

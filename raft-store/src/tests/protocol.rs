@@ -1,5 +1,7 @@
 //! How a release handles data from a newer protocol.
 
+use std::assert_matches;
+
 use domain::{
     cluster::{ClusterCommand, PROTOCOL_VERSION},
     codec,
@@ -50,7 +52,7 @@ fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
     let raise = by_node(Command::Cluster(ClusterCommand::Raise { to: NEWER }));
     let mut builder = ViewBuilder::of(view(3));
     let refused = apply_entry(&mut builder, 4, &raise).unwrap();
-    assert!(matches!(refused, ApplyResult(Some(Err(_)))), "{refused:?}");
+    assert_matches!(refused, ApplyResult(Some(Err(_))));
     let report = HealthReport {
         disk_used_percent: 1,
         condition: None,

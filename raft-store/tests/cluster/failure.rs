@@ -4,7 +4,7 @@
 //! `create_project(store, name, n)` is a sample write with the request id `n`. A node's directory has the Raft `log/`,
 //! `snapshot/` files, and a copy of the state in the sled database `state/`. `id(1)` is the admin's credential.
 
-use std::{fs::File, path::Path};
+use std::{assert_matches, fs::File, path::Path};
 
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
 use eventually::{LIMIT, until};
@@ -26,7 +26,7 @@ async fn a_lost_leader_is_replaced() {
         tokio::join!(create_project(&survivor, "after", 2), create_project(&survivor, "before", 3));
     after.unwrap();
     // An attempt pinned to the lost leader cannot be executed later, so the new leader's refusal is final.
-    assert!(matches!(taken, Err(ProposeError::Rejected(_))), "{taken:?}");
+    assert_matches!(taken, Err(ProposeError::Rejected(_)));
     cluster.open(leader).await;
     cluster.await_agreement().await;
     let view = cluster.running[&leader].view();

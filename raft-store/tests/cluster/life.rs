@@ -5,6 +5,7 @@
 //! and the admin's credential `id(1)`. `await_agreement` waits until all running nodes have the same state.
 
 use std::{
+    assert_matches,
     sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
@@ -46,7 +47,7 @@ async fn every_node_proposes_and_reads() {
     // Index 1 of epoch 9, which is not this cluster's epoch.
     let foreign = domain::Revision::new(9, 1);
     let refused = stores[0].read(Consistency::AtLeast(foreign)).await;
-    assert!(matches!(refused, Err(ReadError::OtherEpoch(_))));
+    assert_matches!(refused, Err(ReadError::OtherEpoch(_)));
     cluster.await_agreement().await;
 }
 
@@ -169,7 +170,7 @@ async fn large_entries_do_not_fill_the_memory() {
         };
         let command = Command::Lock(acquire);
         let refused = leader.propose(Principal::Credential(id(1)), None, command).await;
-        assert!(matches!(refused, Err(ProposeError::Rejected(_))), "{refused:?}");
+        assert_matches!(refused, Err(ProposeError::Rejected(_)));
     }
     await_purged(&cluster, 20).await;
     cluster.await_agreement().await;

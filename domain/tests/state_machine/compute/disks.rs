@@ -5,7 +5,7 @@
 //! count (the last argument of `report`). `World::new()` has the hosts 1 to 3 and image 1 (`tiny`). Each resource has
 //! its own ids, so `id(1)` may be a VM, a volume or a host.
 
-use std::collections::BTreeMap;
+use std::{assert_matches, collections::BTreeMap};
 
 use novacron_domain::{
     disk::{DesiredDisks, DiskOwner, DiskPlace as Lies, Layer},
@@ -304,7 +304,7 @@ fn rollback_skips_the_restart_delay() {
     snapshot(&mut world, 1, "before").unwrap();
     report(&mut world, id(1), ObservedState::Running, 1);
     report(&mut world, id(1), ObservedState::Stopped(EndReason::Crashed), 1);
-    assert!(matches!(next_action(&world, 1), Action::Wait(_)));
+    assert_matches!(next_action(&world, 1), Action::Wait(_));
     roll_back(&mut world, 1, "before").unwrap();
     assert_eq!(next_action(&world, 1), Action::Start);
 }

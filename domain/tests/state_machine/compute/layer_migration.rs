@@ -3,6 +3,8 @@
 //!
 //! VM 1 runs on host 1 with snapshot `s` and volume 1, which has 10 MiB. Hosts have 10,000 MiB of disk.
 
+use std::assert_matches;
+
 use novacron_domain::{
     disk::{DiskOwner, DiskPlace, disk_refusal},
     envelope::Command,
@@ -157,7 +159,7 @@ fn old_copy_is_kept_if_the_new_host_is_lost_before_the_source_is_released() {
     validate(&mut world, 2);
     lose_new_host(&mut world);
     let source = world.state.secondary_of(id(1)).unwrap();
-    assert!(matches!(world.state.next_action(source), Action::Wait(_)));
+    assert_matches!(world.state.next_action(source), Action::Wait(_));
 
     // The release had begun before the loss.
     report_on(&mut world, 1, ObservedState::Absent, |_| {});

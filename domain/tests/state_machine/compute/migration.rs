@@ -5,6 +5,8 @@
 //! the VM begins on index 0. `migrate(n)` starts operation 1,000 + n. A fence is a number that only rises; drivers use
 //! it to refuse stale calls.
 
+use std::assert_matches;
+
 use novacron_domain::{
     Fence,
     disk::Layer,
@@ -713,7 +715,7 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
     let state = &model.world.state;
     assert_eq!(state.operations[&id(1_001)].status, Status::Stuck);
     let next = state.next_action(state.secondary_of(model.vm).unwrap());
-    assert!(matches!(next, Action::Wait(_)), "{next:?}");
+    assert_matches!(next, Action::Wait(_));
 
     let mut model = unresponsive();
     while model.world.state.operations[&id(1_001)].status != Status::Queued

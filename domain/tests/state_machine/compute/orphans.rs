@@ -5,6 +5,8 @@
 mod stale;
 mod users;
 
+use std::assert_matches;
+
 use novacron_domain::{
     Revision,
     disk::{CopyReport, DiskFiles, DiskId, DiskOwner, DiskPlace, Layer},
@@ -83,7 +85,7 @@ fn disks_change_only_after_the_host_and_its_pools_are_compared() {
     let mut world = after_restore(world());
     snapshot(&mut world, 1, "new").unwrap();
     compare_host(&mut world, 1, Vec::new());
-    assert!(matches!(next_action(&world, 1), Action::Wait(_)));
+    assert_matches!(next_action(&world, 1), Action::Wait(_));
 
     compare(&mut world, 2, POOL(), Vec::new());
     assert_eq!(next_action(&world, 1), Action::Reconfigure);

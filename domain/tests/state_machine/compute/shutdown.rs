@@ -1,5 +1,7 @@
 //! A shutdown of the whole cluster. VM 1 runs on host 1, and VM 2 on host 3.
 
+use std::assert_matches;
+
 use novacron_domain::{
     envelope::Command,
     host::HostCommand,
@@ -151,7 +153,7 @@ fn start_that_was_accepted_waits_for_the_cluster() {
         .apply_as_admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(5_001) }))
         .unwrap();
     world.raise_protocol(8);
-    assert!(matches!(action(&world, 1), Action::Wait(_)));
+    assert_matches!(action(&world, 1), Action::Wait(_));
 
     world.apply_as_admin(Command::Shutdown(ShutdownCommand::Start)).unwrap();
     assert_eq!(action(&world, 1), Action::Start);
@@ -182,7 +184,7 @@ fn guest_has_the_whole_time_of_the_shutdown() {
     let mut world = with_running_vms(&VMS);
     begin(&mut world);
     pass(&mut world, WITHIN_MS / 1_000 - 5, &[1, 2, 3]);
-    assert!(matches!(action(&world, 1), Action::Shutdown { grace_ms: WITHIN_MS, .. }));
+    assert_matches!(action(&world, 1), Action::Shutdown { grace_ms: WITHIN_MS, .. });
     assert!(world.state.vms[&id(1)].operation.is_some(), "its stop is not stuck");
 
     pass(&mut world, 5, &[1, 2, 3]);

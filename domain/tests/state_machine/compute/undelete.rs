@@ -3,6 +3,8 @@
 //! The hosts 1 to 3 have 10,000 MiB of disk each, and the pool `fast`. Volume n has 10 MiB and is named `data{n}`; those
 //! above 5 are deleted with their VM.
 
+use std::assert_matches;
+
 use novacron_domain::{
     deleted_vm::{DeletedVmCommand, Stage},
     disk::{DiskFiles, DiskOwner},
@@ -513,7 +515,7 @@ fn after_a_restore_only_a_user_purges() {
         // Its guest may be running on another host.
         let mut undeleted = World { state: world.state.clone(), ..world };
         undelete(&mut undeleted, None).unwrap();
-        assert!(matches!(next_action(&undeleted, 1), Action::Wait(_)));
+        assert_matches!(next_action(&undeleted, 1), Action::Wait(_));
 
         let mut without_image = World { state: world.state.clone(), ..world };
         without_image

@@ -3,6 +3,8 @@
 
 mod witness;
 
+use std::assert_matches;
+
 use novacron_domain::{
     alert::AlertState,
     name::Name,
@@ -293,7 +295,7 @@ fn rehearsal_names_a_broken_guest_and_an_old_copy() {
     assert!(
         findings[1..].iter().all(|it| it.ends_with("and the RPO is 60 s")) && findings.len() == 3
     );
-    assert!(matches!(sites.last_run(1).vms[1].progress, VmProgress::Up(10_000.., _)));
+    assert_matches!(sites.last_run(1).vms[1].progress, VmProgress::Up(10_000.., _));
     let alert = state.alerts.values().find(|it| it.rule == name("rehearsal-failed")).unwrap();
     assert!(alert.state == AlertState::Firing && state.alert_summary(alert).contains("no boot"));
 }

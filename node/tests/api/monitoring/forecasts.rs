@@ -1,6 +1,6 @@
 //! Forecasts through the API and the CLI, from usage files that the test writes in the format of the previous release.
 
-use std::{ops::Range, time::UNIX_EPOCH};
+use std::{assert_matches, ops::Range, time::UNIX_EPOCH};
 
 use client::v1::{self, forecasts_client::ForecastsClient};
 use eventually::until;
@@ -77,7 +77,7 @@ async fn forecast_uses_the_samples_of_every_node() {
         assert_eq!((forecast.quiet_hour, cpus.limit), (quiet * 600, 8.0));
         assert_eq!(cpus.worst_miss, Some(v1::MeasuredPoint { at: spike * 600, value: 7.0 }));
         // The guest's own short run may be a second miss.
-        assert!(matches!((cpus.held_percent, memory.held_percent), (Some(98 | 99), Some(100))));
+        assert_matches!((cpus.held_percent, memory.held_percent), (Some(98 | 99), Some(100)));
         assert_eq!((network.points.len(), network.points[0].expected), (144, 1_024.0));
     }
     let host: v1::Host = get(&lab, 1, "/v1/hosts/host-0001").await;

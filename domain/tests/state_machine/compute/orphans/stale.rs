@@ -1,5 +1,7 @@
 //! A restored state takes nothing away from the newer guests and disks, and invents no data.
 
+use std::assert_matches;
+
 use novacron_domain::{
     deleted_vm::DeletedVmCommand,
     instance::{EndReason, StrayAction},
@@ -98,7 +100,7 @@ fn rollback_ends_the_guest_only_if_its_host_has_not_made_it() {
 
         let mut world = after_restore(world);
         compare_all(&mut world, Vec::new());
-        assert!(matches!(next_action(&world, 1), Action::Wait(_)));
+        assert_matches!(next_action(&world, 1), Action::Wait(_));
         report(&mut world, id(1), ObservedState::Running, changes);
         assert_eq!(next_action(&world, 1), expected);
     }

@@ -1,5 +1,7 @@
 //! Boot tests: their results, and when they are due.
 
+use std::assert_matches;
+
 use novacron_domain::{backup::TestResult, limit, restore::RestoreTarget};
 
 use super::{
@@ -111,7 +113,7 @@ fn refused_test_is_recorded_and_retried_hours_later() {
         jump(&mut world, ms);
         assert_eq!(begin_due(&mut world, &mut Scheduler::default()), expected);
         let found = result(&world, backup);
-        assert!(matches!(found, TestResult::Inconclusive(it) if it.contains("quota")), "{found:?}");
+        assert_matches!(found, TestResult::Inconclusive(it) if it.contains("quota"));
         assert_eq!((world.state.vms.len(), world.state.restores().count()), (1, 0));
     }
 }

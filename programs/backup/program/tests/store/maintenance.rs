@@ -1,6 +1,6 @@
 //! Pruning, copying, and stores that only grow.
 
-use std::fs;
+use std::{assert_matches, fs};
 
 use backup_job::{FailureKind, Message, Output, Task};
 
@@ -67,5 +67,5 @@ fn a_copy_outlives_its_source() {
     target.restic(&["check", "--read-data"]);
     target.bandwidth_mib_s = 1;
     let message = target.start(Task::Check { read_percent: 100 }).next_message();
-    assert!(matches!(message, Message::Progress { .. }), "{message:?}");
+    assert_matches!(message, Message::Progress { .. });
 }

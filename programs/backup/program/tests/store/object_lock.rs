@@ -1,6 +1,7 @@
 //! Object Lock and old versions, in moto, which `programs/backup/stores` starts.
 
 use std::{
+    assert_matches,
     io::{BufRead, BufReader, Write},
     net::TcpListener,
     process::Command,
@@ -83,7 +84,7 @@ fn renewal_gives_every_current_file_in_a_bucket_the_full_period() {
     pass_time();
     let began_ms = wall_ms(Timestamp::now());
     let renewed = vault.run(Task::RenewLocks);
-    assert!(matches!(renewed, Ok(Output::Lock(BucketLock { days: 30, .. }))), "{renewed:?}");
+    assert_matches!(renewed, Ok(Output::Lock(BucketLock { days: 30, .. })));
 
     let left = expiring(&bucket, began_ms, 30);
     let mut directories: Vec<_> = left.iter().map(|key| &key[..15]).collect();

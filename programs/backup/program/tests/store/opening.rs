@@ -1,6 +1,6 @@
 //! Starting the program, and opening and creating repositories.
 
-use std::{fs, process::Command};
+use std::{assert_matches, fs, process::Command};
 
 use backup_job::{FailureKind, Output, Task};
 
@@ -68,7 +68,7 @@ fn repositories_of_restic_are_used_and_its_snapshots_are_kept() {
     it.restic(&["init", "--repository-version", "1"]);
     fs::write(it.path("letter"), "theirs").unwrap();
     it.restic(&["backup", "letter", "--tag", "theirs"]);
-    assert!(matches!(it.run(CREATE), Ok(Output::Opened { is_empty: false, .. })));
+    assert_matches!(it.run(CREATE), Ok(Output::Opened { is_empty: false, .. }));
     it.exercise();
     assert_eq!(it.restic(&["dump", "--tag", "theirs", "latest", "/letter"]), b"theirs");
 }

@@ -1,7 +1,7 @@
 //! SFTP, against OpenSSH's server on loopback.
 
 use std::{
-    fs,
+    assert_matches, fs,
     net::{TcpListener, TcpStream},
     process::{Child, Command},
 };
@@ -67,7 +67,7 @@ fn a_server_keeps_backups() {
     it.store.secret.ssh_host_keys.insert_str(0, "# a comment\n[server]:2222 ");
     it.create();
     it.exercise();
-    assert!(matches!(it.run(Task::List), Ok(Output::Listed { free_bytes: Some(1..), .. })));
+    assert_matches!(it.run(Task::List), Ok(Output::Listed { free_bytes: Some(1..), .. }));
     files(&it.path("store/data")).keys().for_each(|pack| crate::damage::truncate(pack));
     it.fails(restore("b", &it.path("restored")), FailureKind::Damaged, "truncated");
 }

@@ -1,6 +1,6 @@
 //! Isolation: the addresses that a guest must not reach or use.
 
-use std::{net::UdpSocket, time::Instant};
+use std::{assert_matches, net::UdpSocket, time::Instant};
 
 use domain::network::{Allow, Prefix};
 use eventually::blocking::until;
@@ -219,10 +219,10 @@ fn device_is_connected_only_under_its_rules() {
         let mut lab = Lab::start(false, 1, &GUESTS[..1]);
         let new = Guest { network: RED, number: 12, host: Some(1), ..Guest::default() };
         let hasty = Client { timeout: std::time::Duration::from_secs(1), ..client(1) };
-        assert!(matches!(hasty.attach(new.vm(), new.mac()), Err(Error::NotPlanned)));
+        assert_matches!(hasty.attach(new.vm(), new.mac()), Err(Error::NotPlanned));
         lab.model.guests.insert("new".to_owned(), new.clone());
         lab.apply();
-        assert!(matches!(client(1).attach(new.vm(), new.mac()), Err(Error::Failed(_))));
+        assert_matches!(client(1).attach(new.vm(), new.mac()), Err(Error::Failed(_)));
 
         // libvirt brings a device up in the host's namespace.
         lab.create("new");
@@ -238,7 +238,7 @@ fn device_is_connected_only_under_its_rules() {
 
         let mut plan = lab.model.plan(1);
         plan.number = 5000;
-        assert!(matches!(client(1).apply(&plan), Err(Error::Failed(_))));
+        assert_matches!(client(1).apply(&plan), Err(Error::Failed(_)));
     });
 }
 

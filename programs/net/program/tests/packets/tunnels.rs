@@ -1,6 +1,6 @@
 //! Guests on different hosts reach each other.
 
-use std::{io::Read, os::unix::fs::PermissionsExt};
+use std::{assert_matches, io::Read, os::unix::fs::PermissionsExt};
 
 use domain::network::{Protocol, PublishedPort, SHARED};
 use eventually::blocking::until;
@@ -156,7 +156,7 @@ fn link_has_the_hosts_own_facts_and_clear_removes_the_rest() {
         let mode = |path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!(["/run/h1/state/wireguard.key", "/run/h1/net.sock"].map(mode), [0o600; 2]);
 
-        assert!(matches!(client(1).clear(), Err(Error::Failed(_))));
+        assert_matches!(client(1).clear(), Err(Error::Failed(_)));
         sh("web", "ip link delete eth0");
         assert!(sh(&guests_of(1, SHARED), "ip link").contains("nvw"));
         client(1).clear().unwrap();
