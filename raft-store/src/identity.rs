@@ -21,7 +21,7 @@ use parking_lot::RwLock;
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, DistinguishedName,
     DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData,
-    SanType, SerialNumber,
+    SanType, SerialNumber, SignatureAlgorithm,
 };
 use rustls::{
     ClientConfig, RootCertStore, ServerConfig,
@@ -40,6 +40,8 @@ const AUTHORITY_VALIDITY: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 const AUTHORITY_NOT_BEFORE: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
 /// Clocks may differ by this much.
 const CLOCK_SKEW: Duration = Duration::from_secs(300);
+/// The keys of the CA and of nodes. Nodes of every release sign no other kind.
+static KEY_ALGORITHM: &SignatureAlgorithm = &rcgen::PKCS_ECDSA_P256_SHA256;
 
 /// An error with a certificate or a key.
 #[derive(Debug, thiserror::Error)]
@@ -95,7 +97,7 @@ impl CertAuthority {
     /// # Errors
     /// If the operating system provides no randomness.
     pub fn create(cluster_name: &str) -> Result<CertAuthority, IdentityError> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(KEY_ALGORITHM)?;
         let mut params =
             new_params(&format!("NovaCron cluster {cluster_name}"), AUTHORITY_VALIDITY);
         // Backdate it: it is never renewed, and the clock may be ahead when the cluster is created.
@@ -143,7 +145,7 @@ impl CertAuthority {
     pub fn sign(&self, request_pem: &str, subject: &Subject) -> Result<String, IdentityError> {
         let request = CertificateSigningRequestParams::from_pem(request_pem)?;
         let algorithm = PublicKeyData::algorithm(&request.public_key);
-        if algorithm != &rcgen::PKCS_ECDSA_P256_SHA256 {
+        if algorithm != KEY_ALGORITHM {
             return Err(read_error("the key must be an ECDSA P-256 key"));
         }
         Ok(subject.params()?.signed_by(&request.public_key, &self.issuer)?.pem())
@@ -222,7 +224,7 @@ pub(crate) fn server_name(
 /// # Errors
 /// If the operating system provides no randomness.
 pub fn signing_request() -> Result<(String, String), IdentityError> {
-    let key_pem = KeyPair::generate()?.serialize_pem();
+    let key_pem = KeyPair::generate_for(KEY_ALGORITHM)?.serialize_pem();
     Ok((request_for(&key_pem)?, key_pem))
 }
 

@@ -105,7 +105,7 @@ fn first_preseed(address: &str) -> String {
 
 /// Adds a new client certificate to the trust store. Returns it with its key, PEM.
 fn add_client_certificate(member: &Member, directory: &Path) -> Result<String> {
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, "benchmarks");
     let certificate = params.self_signed(&key)?.pem();
