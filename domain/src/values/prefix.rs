@@ -130,9 +130,21 @@ impl std::str::FromStr for Prefix {
 
     fn from_str(text: &str) -> Result<Prefix, InvalidPrefix> {
         let net = text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from));
-        let net = net.filter(|net| *net == net.trunc());
+        let net = net.or_else(|| parse_zero_padded(text)).filter(|net| *net == net.trunc());
         net.map(Prefix).ok_or_else(|| InvalidPrefix(text.chars().take(64).collect()))
     }
+}
+
+/// Reads a prefix such as `010.001.000.000/16` as decimal numbers, as every release has. ipnet refuses it.
+fn parse_zero_padded(text: &str) -> Option<IpNet> {
+    let (address, length) = text.split_once('/')?;
+    let unpad = |octet: &str| {
+        let is_decimal = octet.len() <= 3 && octet.bytes().all(|it| it.is_ascii_digit());
+        octet.parse::<u8>().ok().filter(|_| is_decimal).map(|it| it.to_string())
+    };
+
+    let octets: Vec<String> = address.split('.').map(unpad).collect::<Option<_>>()?;
+    format!("{}/{length}", octets.join(".")).parse().ok()
 }
 
 impl TryFrom<String> for Prefix {
@@ -158,5 +170,24 @@ impl std::fmt::Display for Prefix {
 impl std::fmt::Debug for Prefix {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{self}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn zero_padded_octets_are_decimal() {
+        for (text, expected) in [
+            ("010.001.000.000/16", Some("10.1.0.0/16")),
+            ("010.001.000.001/16", None),
+            ("0010.1.0.0/16", None),
+            ("+10.1.0.0/16", None),
+            ("010.1.0/16", None),
+        ] {
+            let prefix = text.parse::<Prefix>().ok().map(String::from);
+            assert_eq!(prefix.as_deref(), expected, "{text}");
+        }
     }
 }
