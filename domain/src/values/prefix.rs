@@ -172,22 +172,3 @@ impl std::fmt::Debug for Prefix {
         write!(f, "{self}")
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn zero_padded_octets_are_decimal() {
-        for (text, expected) in [
-            ("010.001.000.000/16", Some("10.1.0.0/16")),
-            ("010.001.000.001/16", None),
-            ("0010.1.0.0/16", None),
-            ("+10.1.0.0/16", None),
-            ("010.1.0/16", None),
-        ] {
-            let prefix = text.parse::<Prefix>().ok().map(String::from);
-            assert_eq!(prefix.as_deref(), expected, "{text}");
-        }
-    }
-}

@@ -6,6 +6,7 @@ use novacron_domain::{
     cost::{BudgetUse, Month, Payer, describe_budget_use, without_amounts},
     label::{self, LabelKey},
     name::Name,
+    network::Prefix,
     remote::{Standing, Term},
     territory::{COUNTRY_CODES, country_code},
     trace::Trace,
@@ -164,4 +165,18 @@ fn utf8_is_encoded_as_a_string_and_other_data_as_bytes() {
     let data = UserData::from(compressed);
     assert_eq!(data.as_text(), None);
     assert_eq!(decode::<UserData>(&encode(&data)).unwrap().as_bytes(), compressed);
+}
+
+#[test]
+fn zero_padded_octets_of_a_prefix_are_decimal() {
+    for (text, expected) in [
+        ("010.001.000.000/16", Some("10.1.0.0/16")),
+        ("010.001.000.001/16", None),
+        ("0010.1.0.0/16", None),
+        ("+10.1.0.0/16", None),
+        ("010.1.0/16", None),
+    ] {
+        let prefix = text.parse::<Prefix>().ok().map(String::from);
+        assert_eq!(prefix.as_deref(), expected, "{text}");
+    }
 }
