@@ -57,6 +57,7 @@ pub use guest::{Guest, idle_kernel};
 pub use hypervisor::is_possible;
 pub use isolation::{isolate_test, needs_isolation, run_isolated};
 pub use network::{Place, duplication_is_possible, is_possible as bridges_are_possible};
+pub use programs::built_programs;
 pub use records::{
     ExecutionRecord, HostRecords,
     execution_history::{ExecutionHistory, Interval},

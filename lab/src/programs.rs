@@ -1,4 +1,4 @@
-//! The system's programs that a lab uses.
+//! The programs that a lab uses.
 
 use std::{ffi::OsString, path::PathBuf};
 
@@ -22,4 +22,15 @@ pub(crate) fn require(programs: &[&str]) -> Result<(), String> {
             Err(format!("{missing} is not installed; `scripts/install-dependencies` installs it"))
         }
     }
+}
+
+/// Returns the directory in which cargo has built `novacron` for the running test.
+///
+/// # Panics
+/// If it is not built.
+#[must_use]
+pub fn built_programs() -> PathBuf {
+    let test = std::env::current_exe().expect("a test has a path");
+    let directory = test.ancestors().find(|directory| directory.join("novacron").is_file());
+    directory.expect("`scripts/cargo-all build` has built novacron").to_owned()
 }

@@ -2,6 +2,7 @@
 
 import json
 from base64 import b64decode, b64encode
+from hashlib import sha256
 from pathlib import Path
 
 from conftest import get, novacron, run
@@ -274,6 +275,20 @@ def test_text_that_another_release_made_of_ssh_keys_replaces_nothing(tofu):
     tofu.apply(IMAGE | {"vm.db": VM | {"ssh_keys": ["ssh-ed25519 AAAA one"]}})
     edit_private(lambda private: private | {"secrets": {"user_data": "the digest of another text"}})
     assert tofu.plan() == {}, tofu.text
+
+
+def test_digests_keep_the_form_that_released_states_have(tofu):
+    def check_digest(private):
+        if "user_data" in private["secrets"]:
+            digest = sha256((private["salt"] + '"#!/one"').encode()).hexdigest()[:32]
+            assert private["secrets"]["user_data"] == digest
+            checked.append(digest)
+        return private
+
+    checked = []
+    tofu.apply(IMAGE | {"vm.db": VM | {"user_data_wo": "#!/one"}})
+    edit_private(check_digest)
+    assert len(checked) == 1
 
 
 def test_rebuild_that_the_first_release_has_refreshed_replaces_nothing(tofu):

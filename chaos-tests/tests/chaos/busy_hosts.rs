@@ -69,7 +69,7 @@ async fn busy_host_gives_vms_away_and_they_rest_across_a_change_of_leader() -> R
         println!("SKIPPED: {reason}");
         return Ok(());
     }
-    let programs = std::env::current_exe()?.ancestors().nth(2).unwrap().into();
+    let programs = lab::built_programs();
     let options = ClusterOptions {
         movable_clocks: true,
         ..ClusterOptions::new(NODES, Hosts::Simulated, programs)

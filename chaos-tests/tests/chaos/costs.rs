@@ -3,8 +3,7 @@
 use std::process::Command;
 
 pub fn check(arguments: &[&str]) {
-    let test = std::env::current_exe().unwrap();
-    let programs = test.ancestors().nth(2).unwrap();
+    let programs = lab::built_programs();
     let mut command = Command::new(programs.join("chaos-tests"));
     command.args(arguments).arg("--out").arg(programs.join("chaos"));
     command.arg(format!("--seed={}", lab::seed()));

@@ -3,7 +3,7 @@
 //! The nodes are real processes with simulated hosts; index 0 is `n1`. Each writer increments its own counter, which
 //! must never hold less than its last acknowledged value. Victims are the nodes that get a fault.
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use eventually::Wait;
@@ -21,9 +21,7 @@ pub struct Fixture {
 
 impl Fixture {
     pub async fn start(storage: Storage) -> Result<Fixture> {
-        let test = std::env::current_exe()?;
-        // Cargo puts the binaries two levels above the test's executable.
-        let programs: PathBuf = test.ancestors().nth(2).map(Into::into).unwrap_or_default();
+        let programs = lab::built_programs();
         let options =
             ClusterOptions { storage, ..ClusterOptions::new(NODES, Hosts::Simulated, programs) };
         let cluster = Cluster::start(options, |_| ()).await?;

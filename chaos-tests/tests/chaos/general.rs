@@ -4,7 +4,7 @@
 //! Five node processes serve clients whose operations are recorded and then checked for violations. An `InjectedBug` is
 //! a deliberate defect, which proves that the checkers can fail.
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use lab::InjectedBug;
 use novacron_chaos_tests::{Plan, Summary, is_detected, is_possible, run};
@@ -21,8 +21,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
         return None;
     }
     let seed = lab::seed();
-    let test = std::env::current_exe().unwrap();
-    let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
+    let programs = lab::built_programs();
     // The previous version's binary, for upgrades during the run.
     let previous = programs.with_file_name("previous").join("novacron");
     if !previous.exists() {

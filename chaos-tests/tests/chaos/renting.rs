@@ -3,8 +3,6 @@
 //! In the end the simulated cloud must bill exactly one machine for each VM. The second test injects a bug, a launch
 //! that is retried without looking for its machine first, to prove that the check can fail.
 
-use std::path::PathBuf;
-
 use lab::InjectedBug;
 use novacron_chaos_tests::{RentingPlan, RentingResult, is_detected, rent};
 
@@ -13,8 +11,7 @@ const VMS: usize = 20;
 
 async fn rent_with(bug: InjectedBug) -> RentingResult {
     let seed = lab::seed();
-    let test = std::env::current_exe().unwrap();
-    let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
+    let programs = lab::built_programs();
     let out = programs.join("chaos").join(format!("rent-{seed}-{bug}"));
     let plan = RentingPlan { seed, vms: VMS, bug, programs, out };
     println!("SEED={seed}, with the bug {bug}");

@@ -12,8 +12,7 @@ use lab::InjectedBug;
 const REGRESSION_SEEDS: [u64; 4] = [1, 64_734_316_491_875, 64_734_316_491_954, 105_744_350_751_413];
 
 fn simulate(arguments: &[&str]) -> Command {
-    let test = std::env::current_exe().unwrap();
-    let mut command = Command::new(test.ancestors().nth(2).unwrap().join("chaos-tests"));
+    let mut command = Command::new(lab::built_programs().join("chaos-tests"));
     command.arg("simulate").args(arguments).stderr(Stdio::null());
     command
 }

@@ -7,7 +7,7 @@ use eventually::eventually;
 use lab::{Cluster, ClusterOptions, Hosts, SimulatedCloud};
 
 async fn start(nodes: usize) -> Result<Cluster> {
-    let programs = std::env::current_exe()?.ancestors().nth(2).unwrap().into();
+    let programs = lab::built_programs();
     let mut options = ClusterOptions::new(nodes, Hosts::Simulated, programs);
     options.settings.push(("vm-operations-workers", 1_000));
     let cluster = Cluster::start(options, |_| ()).await?;

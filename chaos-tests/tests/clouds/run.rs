@@ -36,8 +36,7 @@ pub struct Run {
 
 impl Run {
     pub async fn start(clouds: Vec<Cloud>) -> Run {
-        let test = std::env::current_exe().unwrap();
-        let programs = test.ancestors().nth(2).unwrap().to_owned();
+        let programs = lab::built_programs();
         let out = programs.join("chaos/clouds");
         let options = ClusterOptions {
             // At this level the logs explain each failed request to a cloud.

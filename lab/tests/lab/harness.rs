@@ -15,11 +15,10 @@ use eventually::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts};
 use v1::{images_client::ImagesClient, vms_client::VmsClient};
 
-/// Returns the directory of the binaries, which cargo builds beside the tests.
+/// Returns the directory of the binaries.
 pub fn programs() -> PathBuf {
     assert!(!novacron_lab::needs_isolation(), "begin the test with `can_run` or `isolate_test`");
-    let test = std::env::current_exe().unwrap();
-    test.parent().unwrap().parent().unwrap().to_owned()
+    novacron_lab::built_programs()
 }
 
 pub async fn cluster(hosts: Hosts) -> Cluster {

@@ -201,15 +201,3 @@ pub(super) fn ensure_known(version: i64) -> Result<()> {
 pub(super) fn short_digest(text: &str, bytes: usize) -> String {
     Sha256::digest(text).iter().take(bytes).map(|byte| format!("{byte:02x}")).collect()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Terraform's states hold these digests.
-    #[test]
-    fn digest_of_a_value_keeps_its_form() {
-        let private = Private { salt: "ab".to_owned(), ..Private::default() };
-        assert_eq!(private.digest(&Value::from(1)), "ca5ba87c93d42f8a45c1e0f569bba8ba");
-    }
-}
