@@ -251,7 +251,8 @@ impl Kind {
                 DynamicMessage::deserialize(field.parent_message().clone(), json!({name: value}));
             read.map_err(|error| {
                 let problem = error.to_string();
-                let is_number = problem.contains("out of range");
+                let is_number =
+                    ["out of range", "to fit in target type"].iter().any(|it| problem.contains(it));
                 let problem =
                     if is_number { "a number is negative or too large" } else { &problem };
                 Invalid(format!("`{name}`: {problem}"))
