@@ -3,7 +3,7 @@
 use std::{fs, path::Path, process::Command};
 
 use clap::Parser;
-use sha2::Digest;
+use domain::id::Digest;
 
 use super::{configuration::Configuration, *};
 
@@ -225,9 +225,7 @@ fn ordinary_exports_arrive_whole_and_damaged_ones_are_refused() {
     let convert = |format: &str| format!("qemu-img convert -f raw -O {format} raw d");
     let stream = convert("vmdk -o subformat=streamOptimized");
     let cut = |file: &str| format!("; truncate -s -500000 {file}");
-    let digest: String =
-        sha2::Sha256::digest(&disk).iter().map(|byte| format!("{byte:02x}")).collect();
-    let sum = format!("echo 'SHA256(d)= {digest}' >vm.mf");
+    let sum = format!("echo 'SHA256(d)= {}' >vm.mf", Digest::sha256(&disk));
 
     // A script that makes the disk `d`, and the result.
     for (script, expected) in [
