@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_VERSION};
+pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_PREVIOUS, PROTOCOL_VERSION};
 use crate::{
     Draft, Feature, Revision, advice, alert, backup, backup_store, cost,
     credential::Credential,

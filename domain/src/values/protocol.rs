@@ -22,8 +22,11 @@ use crate::{
 };
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
-/// proposed. A released protocol must not change; version 0.2.0 has protocol 8.
-pub const PROTOCOL_VERSION: u32 = 8;
+/// proposed. A released protocol must not change.
+pub const PROTOCOL_VERSION: u32 = 9;
+
+/// The protocol of the previous release, 0.2.0. It is the oldest one at which a cluster serves.
+pub const PROTOCOL_PREVIOUS: u32 = 8;
 
 /// The oldest protocol version that was released.
 pub const PROTOCOL_OLDEST: u32 = 4;
