@@ -25,7 +25,6 @@ mod partial_file;
 mod pem;
 mod price;
 mod progress;
-mod protocol;
 mod report;
 mod rpc;
 mod scrape;

@@ -76,8 +76,6 @@ impl<'a> Cluster<'a> {
 
     /// Sends a request. While its VM is busy, it waits for up to `timeout`.
     async fn exchange(&self, call: &Call, fields: Values, timeout: Duration) -> Result<Value> {
-        self.ensure_fields_are_known(&fields).await?;
-
         let method = &call.method;
         let request = DynamicMessage::deserialize(method.input(), Value::Object(fields));
         let request = Bytes::from(request.map_err(|it| Invalid(it.to_string()))?.encode_to_vec());
@@ -89,40 +87,6 @@ impl<'a> Cluster<'a> {
             grpc.unary(request, path.clone(), proto::BytesCodec).await
         });
         Ok(to_json(&DynamicMessage::decode(method.output(), response.await?)?))
-    }
-
-    /// Refuses a request with disk limits or a start delay until all nodes understand them. An older node would ignore them.
-    async fn ensure_fields_are_known(&self, fields: &Values) -> Result<()> {
-        const SINCE: u32 = 8;
-
-        let spec = get(fields, "spec");
-        let places =
-            [get(fields, "disk_limits"), &spec["disk_limits"], &spec["template"]["disk_limits"]];
-        let has_limit = |limits: &Value| {
-            limits
-                .as_object()
-                .is_some_and(|rates| rates.values().any(|rate| !rate.is_null() && *rate != 0))
-        };
-        let what = if places.into_iter().any(has_limit) {
-            "a disk limit"
-        } else if spec["start_delay_seconds"].as_u64().is_some_and(|seconds| seconds > 0) {
-            "a start delay"
-        } else {
-            return Ok(());
-        };
-
-        let request = v1::GetClusterRequest::default();
-        let cluster = self.client().call(request, async |channel, request| {
-            v1::clusters_client::ClustersClient::new(channel).get_cluster(request).await
-        });
-        let protocol = cluster.await?.protocol_version;
-        if protocol < SINCE {
-            let message = format!(
-                "{what} needs protocol {SINCE}, and the cluster uses {protocol}; upgrade all nodes first"
-            );
-            return Err(Invalid(message).into());
-        }
-        Ok(())
     }
 
     /// Makes a call that changes nothing.

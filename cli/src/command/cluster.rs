@@ -23,7 +23,6 @@ use super::protection::store::run_job;
 use crate::{
     Session, call, change, metrics,
     output::{Column, Format, at, column, count, number, plain, wide},
-    protocol,
 };
 
 /// Subcommands for the cluster.
@@ -153,7 +152,6 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Backup { out: Some(out), .. } => back_up(session, &out).await,
         Verb::Backup { out: None, store } => {
-            session.ensure_protocol("--store", protocol::BACKUPS).await?;
             let store = store.unwrap_or_default();
             let done = format!("backup of the cluster in store {store} created");
             run_job(session, &store, "cluster_backup", 0, &done).await

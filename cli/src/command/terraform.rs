@@ -92,7 +92,6 @@ async fn connect(mut common: GlobalOptions, selection: Selection) -> Result<Arc<
     {
         session.chosen_project.get_or_init(|| project);
     }
-    session.ensure_provisioning("the provider").await?;
     Ok(Arc::new(session))
 }
 
@@ -100,11 +99,6 @@ impl Session {
     /// Returns the cluster for the work on one object.
     pub(crate) fn cluster(&self) -> Cluster<'_> {
         Cluster::new(self, self.has_timeout.then_some(self.timeout))
-    }
-
-    /// Fails until all nodes know update masks. An older one would reset the fields that an update leaves out.
-    pub(crate) async fn ensure_provisioning(&self, what: &str) -> Result<()> {
-        self.ensure_protocol(what, domain::Feature::Conditions.protocol()).await
     }
 }
 

@@ -96,7 +96,6 @@ async fn check(session: &Session, existing: &[Existing]) -> Result<v1::Outcome> 
 pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
     let mut objects = manifest::read_keys(&options.file, &options.project.resolve(session))?;
     objects.sort_by_key(|object| Reverse(object.kind.rank()));
-    session.ensure_provisioning("`delete`").await?;
 
     let existing = find_existing(session, objects).await.context("nothing was deleted")?;
     let checked = check(session, &existing).await.context("nothing was deleted")?;

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 use client::v1;
-use domain::{Feature, patch::Patch};
+use domain::patch::Patch;
 use provision::text;
 use serde_json::Value;
 
@@ -147,7 +147,6 @@ async fn plan_schedule(session: &Session, wanted: &VmManifest) -> Result<Option<
     if old == new {
         return Ok(None);
     }
-    session.ensure_protocol("`schedule`", Feature::VmGroups.protocol()).await?;
     let mut row = v1::PlannedVm {
         project: project.clone(),
         name: name.clone(),

@@ -53,9 +53,6 @@ fn is_refusal(error: &anyhow::Error) -> bool {
 /// Returns a step for each of these objects, in the manifest's order, and those that other objects may wait for.
 pub(super) async fn plan(session: &Session, manifest: &Manifest) -> Result<(Vec<Step>, Awaited)> {
     let (mut steps, mut awaited) = (Vec::new(), Awaited::new());
-    if let Some(first) = manifest.others.first().or(manifest.objects.first()) {
-        session.ensure_provisioning(&format!("`kind: {}`", first.kind.name)).await?;
-    }
     for object in &manifest.others {
         let kind = object.kind.name.as_str();
         let mut row = new_row(object.project(), &object.name(), "create");

@@ -11,7 +11,6 @@ use std::{
 use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand};
 use client::v1::{self, recoveries_client::RecoveriesClient};
-use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{
@@ -198,7 +197,6 @@ pub(crate) async fn run(session: &Session, action: Action) -> Result<()> {
         Action::Other(verb) => verb,
     };
 
-    session.ensure_protocol("a recovery", Feature::Recoveries.protocol()).await?;
     match verb {
         Verb::Rehearse { store, flags } => begin(session, &flags, &store, None).await,
         Verb::Report { number: Some(number) } => {

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use client::v1::{self, vm_groups_client::VmGroupsClient};
-use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{
@@ -21,7 +20,7 @@ use crate::{
     confirm::Question,
     exit::Exit,
     output::{count, plain, time_text},
-    spec::SpecFlags,
+    spec::{SpecFlags, network_config},
 };
 use verb::{Count, Create, Member, Target, Update};
 
@@ -126,7 +125,7 @@ async fn create(session: &Session, options: Create) -> Result<()> {
     let has_user_data = flags.sets_user_data();
     let template = spec.template.insert(new_spec(session, &project, flags.for_template()).await?);
     let missing_keys = if has_user_data { None } else { keys.add_to(session, template).await? };
-    session.ensure_spec_options(&Vec::from_iter(&spec.template)).await?;
+    network_config::check_for_windows(template)?;
     let request = v1::CreateVmGroupRequest { mutation: None, project, name, spec: Some(spec) };
     Change::CreateVmGroup(request.into()).make(session).await?;
     if let Some(hint) = missing_keys {
@@ -141,8 +140,9 @@ async fn update(session: &Session, options: Update) -> Result<()> {
     let group = options.target.get(session).await?;
     let mut spec = group.spec.clone().unwrap_or_default();
     options.rules.apply_to(&mut spec);
-    options.template.clone().apply_to(spec.template.get_or_insert_default())?;
-    session.ensure_spec_options(&Vec::from_iter(&spec.template)).await?;
+    let template = spec.template.get_or_insert_default();
+    options.template.clone().apply_to(template)?;
+    network_config::check_for_windows(template)?;
     if spec.schedule.is_empty()
         && group.spec.as_ref().is_some_and(|old| old.time_zone != spec.time_zone)
     {
@@ -201,7 +201,6 @@ async fn replace_spec(
 }
 
 async fn replace(session: &Session, group: &v1::VmGroup) -> Result<()> {
-    session.ensure_protocol("`vm-group replace`", Feature::Rollouts.protocol()).await?;
     let request = update_request(group, group.spec.clone().unwrap_or_default(), false);
     change_spec(session, group, v1::UpdateVmGroupRequest { replace_vms: true, ..request }).await
 }
@@ -310,8 +309,7 @@ async fn protect(session: &Session, Member { vm, project }: Member, protected: b
 }
 
 async fn delete(session: &Session, target: &Target, keep_vms: bool) -> Result<()> {
-    let v1::VmGroup { project, name, etag, counts, spec, failover, .. } =
-        target.look_up(session).await?;
+    let v1::VmGroup { project, name, etag, counts, failover, .. } = target.look_up(session).await?;
     let vms = count(counts.unwrap_or_default().vms as usize, "VM");
     let verb = if keep_vms { "keep" } else { "delete" };
     let text = format!("Delete VM group {name} of project {project}, and {verb} its {vms}?");
@@ -321,14 +319,10 @@ async fn delete(session: &Session, target: &Target, keep_vms: bool) -> Result<()
         v1::DeleteVmGroupRequest { mutation: None, project, vm_group: name, keep_vms, etag };
     let outcome = change!(session, VmGroupsClient, delete_vm_group, request, question).await?;
     session.finish(&what, Some(outcome)).await?;
-    // Older nodes have it only in the template.
-    let in_template = spec.and_then(|it| it.template).unwrap_or_default().failover;
-    if keep_vms && [failover, in_template].iter().any(|it| it == "rebuild") {
-        let since = Feature::DataConsent.protocol();
-        session.hint(match session.ensure_protocol("--keep-vms", since).await {
-            Ok(()) => "its VMs now have failover stay instead of rebuild, so that they keep their disks",
-            Err(_) => "its VMs may still have failover rebuild; `novacron vm update VM --failover stay` keeps their disks",
-        });
+    if keep_vms && failover == "rebuild" {
+        session.hint(
+            "its VMs now have failover stay instead of rebuild, so that they keep their disks",
+        );
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use clap::Args;
 use client::v1::{self, operations_client::OperationsClient, upkeep_client::UpkeepClient};
 
 use super::theft;
-use crate::{Exit, Session, call, command::identity::secret, output::plain, protocol, when};
+use crate::{Exit, Session, call, output::plain, when};
 
 /// When a rotation ends.
 #[derive(Args, Clone, Debug)]
@@ -28,7 +28,6 @@ pub(super) async fn authority(session: &Session) -> Result<v1::Authority, client
 }
 
 pub(super) async fn show(session: &Session, is_pem: bool) -> Result<()> {
-    session.ensure_protocol("cluster ca", protocol::UPKEEP).await?;
     let row = authority(session).await?;
     if is_pem {
         print!("{}{}", row.certificate, row.next_certificate);
@@ -54,37 +53,20 @@ pub(super) async fn show(session: &Session, is_pem: bool) -> Result<()> {
 }
 
 pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
-    session.ensure_protocol("cluster rotate-ca", protocol::UPKEEP).await?;
     let present = authority(session).await?;
     if present.compromised && options.finish {
         return theft::finish(session, present).await;
     }
 
-    // Until all nodes are upgraded, only this command knows of the theft.
-    if options.compromised && theft::is_supported(session).await? {
+    if options.compromised {
         return theft::begin(session, &present).await;
     }
 
-    ensure!(
-        !(session.no_wait && options.compromised),
-        Exit::Usage("--compromised has several steps; leave out --async".to_owned())
-    );
     let earlier = present.operation;
     ensure!(
         !options.finish || !earlier.is_empty(),
         Exit::NotFound("the CA is not being rotated".to_owned())
     );
-    if options.compromised {
-        eprintln!(
-            "warning: until all nodes are upgraded, you must revoke the credential of `novacron init` yourself. If \
-             this command is interrupted, run it with --finish, and then as now"
-        );
-        session
-            .confirm
-            .ask("Lock out all other clients until they get the new CA by hand?")
-            .await?;
-    }
-    // The thief may have the new key of an earlier rotation too, so --compromised never continues one.
     let operation = if options.finish { earlier } else { begin(session, options.after).await? };
     if session.no_wait && !options.finish {
         return session.print_accepted(
@@ -96,7 +78,7 @@ pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
     let later = reconnect_with(session, &next).await?;
     let row = authority(&later).await?;
     let without = row.uninformed_credentials.join(", ");
-    if !options.finish && !options.compromised {
+    if !options.finish {
         let missing = if without.is_empty() {
             String::new()
         } else {
@@ -111,11 +93,7 @@ pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
         let warning = format!(
             "these credentials need the new CA by hand, from `novacron cluster ca --pem`: {without}"
         );
-        if options.finish {
-            session.confirm.warn(&warning).await?
-        } else {
-            eprintln!("warning: {warning}")
-        }
+        session.confirm.warn(&warning).await?;
     }
     let request = v1::ResumeOperationRequest {
         mutation: later.mutation(false).await?,
@@ -123,13 +101,6 @@ pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
     };
     call!(later, OperationsClient, resume_operation, request).await?;
     let (text, ended) = later.watch_operation("CA replaced", &operation).await?;
-    if options.compromised {
-        eprintln!("{text}");
-        for secret in &row.secrets {
-            eprintln!("replace the secret of {secret}: the thief can read it");
-        }
-        return secret::rotate_if_any(&later).await;
-    }
     session.report(&text, ended)
 }
 

@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, clusters_client::ClustersClient};
-use domain::Feature;
 
 use crate::{Session, call, change};
 
@@ -55,7 +54,6 @@ pub fn describe_far(far: &v1::Far) -> String {
 }
 
 pub(super) async fn mark_far(session: &Session, node: String, options: FarOptions) -> Result<()> {
-    session.ensure_protocol("a far node", Feature::FarNodes.protocol()).await?;
     let cluster =
         call!(session, ClustersClient, get_cluster, v1::GetClusterRequest::default()).await?;
     let row = cluster.nodes.into_iter().find(|it| it.name == node || it.id.to_string() == node);
@@ -79,8 +77,6 @@ pub(super) async fn mark_far(session: &Session, node: String, options: FarOption
 }
 
 pub(super) async fn mark_near(session: &Session, node: String) -> Result<()> {
-    session.ensure_protocol("a far node", Feature::FarNodes.protocol()).await?;
-
     let what = format!("node {node} marked as near");
     let request = v1::MarkNodeNearRequest { mutation: None, node };
     let outcome = change!(session, ClustersClient, mark_node_near, request).await?;

@@ -10,7 +10,6 @@ use crate::{
     Exit, Session, call, change,
     confirm::Question,
     output::{Column, at, column, count, list, mib, plain},
-    protocol,
     spec::read_selector,
     when,
 };
@@ -80,7 +79,6 @@ impl Options {
 }
 
 pub(super) async fn run(session: &Session, options: Options) -> Result<()> {
-    session.ensure_protocol("cluster maintain", protocol::UPKEEP).await?;
     if options.follow {
         let operation = current(session).await?.operation;
         ensure!(!operation.is_empty(), Exit::NotFound("there was no maintenance yet".to_owned()));

@@ -13,7 +13,7 @@ use tonic::Code;
 use super::Verb;
 use crate::{
     Command, Exit, GlobalOptions, Session, call, change, confirm::Confirm, output::plain,
-    progress::still_running_text, protocol,
+    progress::still_running_text,
 };
 
 /// How long the cluster may lack a quorum before the shutdown counts as failed. A battery runs down meanwhile.
@@ -218,7 +218,6 @@ impl Progress {
 }
 
 pub(super) async fn start(session: &Session) -> Result<()> {
-    session.ensure_protocol("cluster start", protocol::UPKEEP).await?;
     let request = v1::StartClusterRequest { mutation: None };
     let outcome = change!(session, UpkeepClient, start_cluster, request).await?;
     session.finish("the cluster started", Some(outcome)).await

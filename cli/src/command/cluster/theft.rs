@@ -11,16 +11,10 @@ use client::v1::{
 use tokio::time::{Instant, sleep};
 
 use super::authority::authority;
-use crate::{Access, Exit, Session, call, command::identity::secret, output::plain, protocol};
+use crate::{Access, Exit, Session, call, command::identity::secret, output::plain};
 
 const UNFINISHED: &str =
     "the thief is not locked out yet; continue with `novacron cluster rotate-ca --compromised`";
-
-pub(super) async fn is_supported(session: &Session) -> Result<bool> {
-    let request = v1::GetClusterRequest::default();
-    let cluster = call!(session, ClustersClient, get_cluster, request).await?;
-    Ok(cluster.protocol_version >= protocol::THEFTS)
-}
 
 pub(super) async fn begin(session: &Session, present: &v1::Authority) -> Result<()> {
     let question = "Revoke the credential of `init`, and lock out all other clients until they get the new CA by hand?";

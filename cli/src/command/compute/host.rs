@@ -14,7 +14,6 @@ mod why;
 use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, hosts_client::HostsClient, operations_client::OperationsClient};
-use domain::Feature;
 
 use crate::{
     Session, all_pages, call, change,
@@ -307,7 +306,6 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Keep { name, until } => rented::keep(session, name, until).await,
         HostVerb::Label(flags) => label::run(session, flags).await,
         HostVerb::Update { name, description } => {
-            session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;
             let what = format!("host {name} updated");
             session.track("host", &[("name", &name)]).await;
             let request = v1::UpdateHostRequest {

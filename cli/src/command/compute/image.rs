@@ -315,10 +315,6 @@ async fn create(session: &Session, options: Create) -> Result<(String, v1::Outco
         sums,
     } = options;
     let (project, os) = (owner.project, os.unwrap_or_default());
-    if iso.is_some() || os == "windows" {
-        session.ensure_protocol("--iso or --os", crate::protocol::ANY_GUEST).await?;
-    }
-    session.ensure_project_option(&project).await?;
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
     let name = name.or(published.as_ref().map(PublishedImage::default_name)).unwrap_or_default();
     if let Some(vm) = from_vm {

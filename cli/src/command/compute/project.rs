@@ -5,13 +5,12 @@ mod columns;
 use anyhow::{Context, Error, Result};
 use clap::{Arg, Args, Subcommand};
 use client::v1::{self, projects_client::ProjectsClient};
-use domain::Feature;
 use tonic::Code;
 
 use crate::{
     Session, all_pages, budget, call, change,
     command::automation::advice::policy::{self, PolicyFlags},
-    price, protocol,
+    price,
     spec::{disk_limits::DiskLimitFlags, hardware, parse_mib, place::replace_names},
 };
 use columns::{columns, columns_of};
@@ -273,31 +272,6 @@ async fn create(session: &Session, name: String, change: UpdateFlags) -> Result<
 
 async fn update(session: &Session, name: String, change: UpdateFlags, done: &str) -> Result<()> {
     let sets_budget = change.budget.is_some();
-    let newer = [
-        ("--budget", sets_budget),
-        ("--cost-label", change.cost_label.is_some()),
-        ("--description", change.description.is_some()),
-        ("--advice", change.advice != PolicyFlags::default()),
-    ];
-    if let Some((option, _)) = newer.into_iter().find(|(_, is_given)| *is_given) {
-        session.ensure_protocol(option, protocol::COSTS).await?;
-    }
-    if change.require_encryption.is_some() {
-        session.ensure_protocol("--require-encryption", protocol::ENCRYPTION).await?;
-    }
-    if change.disk_limits != DiskLimitFlags::default() {
-        session.ensure_disk_limits().await?;
-    }
-    if !change.devices.is_empty() {
-        session.ensure_protocol("--device", protocol::ANY_GUEST).await?;
-    }
-    if change.snapshots.is_some() || change.ports.is_some() {
-        session.ensure_protocol("--snapshots or --ports", Feature::MoreShares.protocol()).await?;
-    }
-    let mut regions = change.rents.iter().filter_map(|it| it.0.as_ref()?.regions.as_ref());
-    if regions.any(|it| !it.names.is_empty()) {
-        session.ensure_protocol("--rent with regions", Feature::PeerRights.protocol()).await?;
-    }
     let request = change.into_request(get(session, name.clone()).await?);
 
     let advice = request.advice.as_ref().map(policy::describe);

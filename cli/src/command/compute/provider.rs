@@ -12,7 +12,7 @@ use domain::rental::format_per_hour;
 use crate::{
     Session, all_pages, budget, call, change,
     output::{Column, amount, at, column, figure, number, wide},
-    price, protocol,
+    price,
     spec::parse_mib,
 };
 use access::AccessFlags;
@@ -282,10 +282,6 @@ async fn get(session: &Session, name: String) -> Result<v1::Provider> {
 async fn create(session: &Session, new: NewProvider) -> Result<()> {
     let (provider, budget) = (new.name.clone(), new.budget);
     let what = format!("provider {provider} created");
-    new.access.ensure_supported(session).await?;
-    if budget.is_some() {
-        session.ensure_protocol("--budget", protocol::COSTS).await?;
-    }
     let mutation = session.client.new_mutation().await?;
     let request = v1::CreateProviderRequest { mutation, ..new.request()? };
     let outcome = call!(session, ProvidersClient, create_provider, request).await?;
@@ -308,10 +304,6 @@ async fn create(session: &Session, new: NewProvider) -> Result<()> {
 
 async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     let (name, sets_budget) = (change.name.clone(), change.budget.is_some());
-    change.access.ensure_supported(session).await?;
-    if sets_budget {
-        session.ensure_protocol("--budget", protocol::COSTS).await?;
-    }
     let with_regions = change.with_regions(session).await?;
     let trust = change.trust_hosts;
     let mut request = change.request()?;
@@ -356,8 +348,6 @@ impl UpdateFlags {
         if self.added_regions.is_empty() && self.removed_regions.is_empty() {
             return Ok(None);
         }
-        let since = domain::Feature::RegionChanges.protocol();
-        session.ensure_protocol("--add-region or --remove-region", since).await?;
 
         let mut provider = get(session, self.name.clone()).await?;
         let refuse =

@@ -9,7 +9,6 @@ pub(crate) use temporary::Temporary;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, snapshots_client::SnapshotsClient};
-use domain::Feature;
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -142,10 +141,6 @@ fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create { vm, name, selector, project, must_freeze, memory } => {
-            if memory {
-                session.ensure_protocol("--memory", Feature::SavedMemory.protocol()).await?;
-            }
-
             let (vms, name) = match &selector {
                 Some(filter) => (selected_names(session, &project, filter).await?, vm),
                 None => (Vec::from_iter(vm), name),

@@ -43,7 +43,6 @@ use bulk::Action;
 use client::v1::{
     self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
 };
-use domain::Feature;
 
 use super::{snapshot, volume};
 use crate::{
@@ -51,6 +50,7 @@ use crate::{
     exit::{Exit, exit_code},
     manifest, metrics,
     output::{self, Column, Format, bytes, column, number, plain},
+    spec::network_config,
 };
 
 const USAGE_COLUMNS: &[Column] = &[
@@ -132,10 +132,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             bulk::apply_to_each(session, selection, Action::Reboot { force }).await
         }
         Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
-        Verb::Suspend(selection) => {
-            session.ensure_protocol("vm suspend", Feature::SavedMemory.protocol()).await?;
-            bulk::apply_to_each(session, selection, Action::Suspend).await
-        }
+        Verb::Suspend(selection) => bulk::apply_to_each(session, selection, Action::Suspend).await,
         Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
         Verb::MigrationScript(options) => cloud::print_script(session, options).await,
         Verb::Migrate { selection, flags } => {
@@ -172,7 +169,6 @@ fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
 }
 
 async fn rename(session: &Session, project: String, name: String, new_name: String) -> Result<()> {
-    session.ensure_protocol("vm rename", Feature::Renames.protocol()).await?;
     let what = format!("VM {name} renamed");
     let request = v1::RenameVmRequest { mutation: None, project, name, new_name: new_name.clone() };
     let outcome = change!(session, VmsClient, rename_vm, request).await?;
@@ -234,14 +230,8 @@ pub(crate) async fn create(
 }
 
 async fn send_create(session: &Session, request: v1::CreateVmRequest) -> Result<()> {
-    session.ensure_spec_options(&Vec::from_iter(&request.spec)).await?;
-    if !request.import_disks.is_empty() {
-        session
-            .ensure_protocol("an import from a pool", domain::Feature::PoolStates.protocol())
-            .await?;
-    }
-    if !request.disk_images.is_empty() {
-        session.ensure_protocol("an import of further disks", crate::protocol::ANY_GUEST).await?;
+    if let Some(spec) = &request.spec {
+        network_config::check_for_windows(spec)?;
     }
     let name = request.name.clone();
 

@@ -7,7 +7,6 @@ pub(crate) use deleted::hint_at_deleted;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, volumes_client::VolumesClient};
-use domain::Feature;
 
 use super::vm::Project;
 use crate::{
@@ -176,7 +175,6 @@ const COLUMNS: &[Column] = &[
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create(NewVolume { name, project, size, pool, delete_with_vm, encrypt }) => {
-            session.ensure_encrypt_option(encrypt).await?;
             let request = v1::CreateVolumeRequest {
                 mutation: None,
                 project: project.resolve(session),
@@ -241,8 +239,6 @@ async fn rename(
     volume: String,
     new_name: String,
 ) -> Result<()> {
-    session.ensure_protocol("`volume rename`", Feature::VolumeRenames.protocol()).await?;
-
     let done = format!("volume {volume} renamed to {new_name}");
     let request =
         v1::RenameVolumeRequest { mutation: None, project, volume, new_name: new_name.clone() };
@@ -302,7 +298,6 @@ async fn move_volume(
     name: String,
     to: Destination,
 ) -> Result<()> {
-    session.ensure_encrypt_option(to.encrypt).await?;
     let mut current = String::new();
     if to.stays() {
         let request = v1::GetVolumeRequest {

@@ -20,7 +20,7 @@ use serde_json::Value;
 use crate::{
     Session, call,
     output::{Column, Format, at, column, count, plain, wide},
-    protocol, when,
+    when,
 };
 
 /// The file of an export that has the heads.
@@ -140,7 +140,6 @@ const HEAD_COLUMNS: &[Column] = &[
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("audit", protocol::UPKEEP).await?;
     match verb {
         Verb::List(search) => list(session, search).await,
         Verb::Export { directory } => export(session, &directory).await,

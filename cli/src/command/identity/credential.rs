@@ -7,7 +7,6 @@ use std::{collections::BTreeMap, path::PathBuf};
 use anyhow::{Error, Result, ensure};
 use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 use client::v1::{self, credentials_client::CredentialsClient};
-use domain::Feature;
 use jiff::Timestamp;
 use tonic::Code;
 
@@ -99,12 +98,7 @@ impl Limit {
     }
 
     /// Returns the fields `role`, `only` and `labels` of a request.
-    pub(super) async fn read(
-        self,
-        session: &Session,
-        role: String,
-    ) -> Result<(String, String, BTreeMap<String, String>)> {
-        let feature = if self.is_load() { Feature::VmGroups } else { Feature::Grants };
+    pub(super) fn read(self, role: String) -> Result<(String, String, BTreeMap<String, String>)> {
         let mut labels = BTreeMap::new();
         let Some(only) = self.only else {
             // clap would waive `requires = "only"` beside --role, which conflicts with it.
@@ -114,7 +108,6 @@ impl Limit {
             return Ok((role, String::new(), labels));
         };
 
-        session.ensure_protocol("--only", feature.protocol()).await?;
         read_selector(&self.label, &mut labels)?;
         Ok((String::new(), only, labels))
     }
@@ -187,11 +180,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             if limit.is_load() && project.is_empty() {
                 session.project().clone_into(&mut project);
             }
-            let (role, only, labels) = limit.read(session, role).await?;
-            session.ensure_project_option(&project).await?;
-            if invite {
-                session.ensure_protocol("--invite", Feature::Invitations.protocol()).await?;
-            }
+            let (role, only, labels) = limit.read(role)?;
             let file = access_out.map(NewAccessFile::prepare).transpose()?;
             let what = format!("credential {name} created");
             let scope = Some(project.clone()).filter(|project| !project.is_empty());
@@ -252,7 +241,6 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 .rows(&credentials, &showing_used(COLUMNS, &["INVITED UNTIL"], &credentials))
         }
         CredentialVerb::Revoke { name, owner: Owner { project } } => {
-            session.ensure_project_option(&project).await?;
             let what = format!("credential {name} revoked");
             let credential = name.clone();
             let request = v1::RevokeCredentialRequest {

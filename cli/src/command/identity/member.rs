@@ -85,7 +85,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 .as_ref()
                 .map_or(format!("the role {role}"), |only| format!("the actions {only}"));
             let what = format!("{} has {rights}", who.name());
-            let (role, only, labels) = limit.read(session, role).await?;
+            let (role, only, labels) = limit.read(role)?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             session

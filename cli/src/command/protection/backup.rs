@@ -17,7 +17,7 @@ use crate::{
     command::compute::vm::Project,
     exit::Exit,
     output::{Column, at, bytes, column, figure, mib, number, plain, wide, yes_no},
-    protocol, when,
+    when,
 };
 
 /// Subcommands for backups.
@@ -224,7 +224,6 @@ async fn create(session: &Session, mut request: v1::CreateBackupRequest) -> Resu
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("`backup`", protocol::BACKUPS).await?;
     match verb {
         Verb::Create { vm, project, store, must_freeze } => {
             let request = v1::CreateBackupRequest {

@@ -5,7 +5,6 @@ mod options;
 use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, backup_policies_client::BackupPoliciesClient};
-use domain::{Feature, backup_policy::Retention};
 use serde_json::Value;
 use tonic::Code;
 
@@ -14,7 +13,7 @@ use crate::{
     Session, all_pages, call, change,
     confirm::Question,
     output::{Column, at, column, labels, list, number, wide, yes_no},
-    protocol, when,
+    when,
 };
 
 /// Subcommands for backup policies.
@@ -116,7 +115,6 @@ fn duration(row: &Value, field: &str) -> String {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("`backup-policy`", protocol::BACKUPS).await?;
     match verb {
         Verb::Set(options) => write(session, *options, false).await,
         Verb::Update(options) => write(session, *options, true).await,
@@ -150,7 +148,6 @@ async fn get(session: &Session, name: String) -> Result<v1::BackupPolicy, client
 }
 
 async fn set_paused(session: &Session, name: String, paused: bool) -> Result<()> {
-    session.ensure_protocol("a pause", Feature::PolicyCalendar.protocol()).await?;
     let old = get(session, name.clone()).await?;
     let done = format!("backup policy {name} {}", if paused { "paused" } else { "resumed" });
     let request = v1::SetBackupPolicyRequest {
@@ -174,24 +171,10 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         Some(old) => options.into_update(old)?,
         None => options.into_policy()?,
     };
-    let is_new_enough =
-        session.ensure_protocol("--keep-deleted", Feature::PolicyCalendar.protocol()).await;
     // An update must not undo a concurrent one.
-    let etag =
-        old.as_ref().filter(|_| is_update && is_new_enough.is_ok()).map_or(0, |old| old.etag);
-    if policy.keep_deleted_seconds > 0 {
-        is_new_enough?;
-    }
+    let etag = old.as_ref().filter(|_| is_update).map_or(0, |old| old.etag);
 
-    // Nodes of 0.1.0 do not report this loss.
     let mut question = Question::IfLosses;
-    if let Some(warning) = old.as_ref().and_then(|old| loss_warning(old, &policy))
-        && session.ensure_protocol("", Feature::VolumeUndelete.protocol()).await.is_err()
-    {
-        eprintln!("warning: {warning}");
-        question = Question::Continue;
-    }
-
     if old.as_ref().is_some_and(|old| old.paused) && !policy.paused {
         eprintln!(
             "warning: backup policy {name} is paused, and `set` resumes it; `backup-policy update` keeps the pause"
@@ -232,39 +215,6 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
     Ok(())
 }
 
-/// Returns a policy's counts in the order of [`PERIODS`].
-fn counts(policy: &v1::BackupPolicy) -> [u32; 6] {
-    if let Some(v1::Retention { last, hours, days, weeks, months, years }) = policy.keep {
-        return [last, hours, days, weeks, months, years];
-    }
-    let Retention { last, hours, days, weeks, months, years } =
-        if policy.store.is_empty() { Retention::SNAPSHOTS } else { Retention::BACKUPS };
-    [last, hours, days, weeks, months, years].map(u32::from)
-}
-
-/// Describes the counts that the new policy lowers, if there are any.
-fn loss_warning(old: &v1::BackupPolicy, new: &v1::BackupPolicy) -> Option<String> {
-    if old.replica || new.replica {
-        return (!new.replica)
-            .then(|| format!("the replicas of policy {} will be removed", old.name));
-    }
-    let pairs = counts(old).into_iter().zip(counts(new)).zip(PERIODS);
-    let lower: Vec<String> = pairs
-        .filter(|((before, after), _)| after < before)
-        .map(|((before, after), (_, option))| {
-            format!("--keep-{option} {after} instead of {before}")
-        })
-        .collect();
-    let what = if old.store.is_empty() { "snapshots" } else { "backups" };
-    (!lower.is_empty()).then(|| {
-        format!(
-            "policy {} will keep less, and delete the {what} that it no longer keeps: {}",
-            old.name,
-            lower.join(", ")
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
@@ -294,25 +244,6 @@ mod tests {
             ("--snapshots --test-every 7d", None),
         ] {
             assert_eq!(parse(flags).map(|it| it.store).as_deref(), expected, "{flags}");
-        }
-    }
-
-    #[test]
-    fn only_lower_counts_get_a_warning() {
-        for (old, new, expected) in [
-            ("--store a", "--store b --every 7d", None),
-            ("--store a --keep-daily 7", "--store a", None),
-            ("--store a --keep-daily 30", "--store a", Some("--keep-daily 7 instead of 30")),
-            (
-                "--store a",
-                "--store a --keep-daily 30",
-                Some("--keep-weekly 0 instead of 4, --keep-monthly 0 instead of 6"),
-            ),
-            ("--snapshots", "--snapshots --keep-last 3", Some("--keep-last 3 instead of 7")),
-        ] {
-            let warning = loss_warning(&parse(old).unwrap(), &parse(new).unwrap());
-            let found = warning.as_ref().and_then(|it| it.split_once(": ")).map(|it| it.1);
-            assert_eq!(found, expected, "{old} -> {new}");
         }
     }
 }

@@ -79,7 +79,6 @@ fn seconds(row: &Value, field: &str) -> String {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("`replica`", domain::Feature::Replicas.protocol()).await?;
     match verb {
         Verb::List { project, all_projects } => {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };

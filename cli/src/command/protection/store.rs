@@ -17,7 +17,6 @@ use crate::{
     Session, all_pages, call, change,
     confirm::{Confirm, Question},
     output::{Column, at, bytes, column, labels, number, plain, wide, yes_no},
-    protocol,
     spec::read_labels,
     store_secret::SecretOptions,
 };
@@ -223,7 +222,6 @@ fn known_bytes(row: &Value, field: &str) -> String {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("`store`", protocol::BACKUPS).await?;
     match verb {
         Verb::Create(new) => create(session, *new).await,
         Verb::Get(StoreName { name }) => {
@@ -251,7 +249,6 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             run_job(session, &name, "prune", 0, &format!("store {name} pruned")).await
         }
         Verb::Renew(StoreName { name }) => {
-            session.ensure_protocol("`store renew`", protocol::OBJECT_LOCK).await?;
             run_job(session, &name, "renew", 0, &format!("locks of store {name} renewed")).await
         }
         Verb::Confirm(RiskyChange { name, confirm }) => {
@@ -295,9 +292,6 @@ fn slow_client(session: &Session) -> Client {
 }
 
 async fn create(session: &Session, new: NewStore) -> Result<()> {
-    versions::ensure_known(session, "--object-lock", new.object_lock).await?;
-    versions::ensure_known(session, "--as-of", new.as_of.is_some()).await?;
-
     let mut request = v1::CreateStoreRequest {
         name: new.name.clone(),
         existing: new.existing,
@@ -305,7 +299,7 @@ async fn create(session: &Session, new: NewStore) -> Result<()> {
         object_lock: new.object_lock,
         as_of: new.as_of.unwrap_or_default(),
         no_cluster_backups: new.no_cluster_backups,
-        max_uploads: records::checked_limit(session, new.max_uploads).await?.unwrap_or(0),
+        max_uploads: new.max_uploads.unwrap_or(0),
         ..Default::default()
     };
     read_labels(&new.labels, &mut request.labels)?;
@@ -362,9 +356,6 @@ fn scan_summary(store: &v1::Store) -> String {
 }
 
 async fn update(session: &Session, change: StoreChange) -> Result<()> {
-    versions::ensure_known(session, "--object-lock", change.object_lock.is_some()).await?;
-    versions::ensure_known(session, "--as-of", change.as_of.is_some()).await?;
-
     let secret = change.secret.read_files()?;
     let mut request = v1::UpdateStoreRequest {
         store: change.name.clone(),
@@ -374,7 +365,7 @@ async fn update(session: &Session, change: StoreChange) -> Result<()> {
         object_lock: change.object_lock,
         as_of: change.as_of,
         cluster_backups: change.cluster_backups,
-        max_uploads: records::checked_limit(session, change.max_uploads).await?,
+        max_uploads: change.max_uploads,
         ..Default::default()
     };
     for label in &change.labels {

@@ -214,7 +214,6 @@ fn seconds(row: &Value, field: &str) -> String {
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    session.ensure_protocol("`standby`", domain::Feature::Remote.protocol()).await?;
     match verb {
         Verb::Set(spec) => set(session, *spec).await,
         Verb::List => {

@@ -1,10 +1,10 @@
 //! Makes a restored cluster able to read its store. Each step does nothing if it was done before.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::{Result, anyhow};
 use client::v1::{self, recoveries_client::RecoveriesClient, stores_client::StoresClient};
-use domain::{Feature, rejected::Reason};
+use domain::rejected::Reason;
 
 use super::{POLL_INTERVAL, StartFlags};
 use crate::{
@@ -13,9 +13,6 @@ use crate::{
     exit::Exit,
 };
 
-/// The time in which a cluster that was restored from an older release switches to this one's protocol.
-const UPGRADE_TIMEOUT: Duration = Duration::from_secs(30);
-
 /// Returns the name of the store.
 pub(super) async fn cluster(session: &Session, start: &StartFlags) -> Result<String> {
     if secret::data_key(session).await?.status == "locked" {
@@ -23,7 +20,6 @@ pub(super) async fn cluster(session: &Session, start: &StartFlags) -> Result<Str
             .client
             .record_revision(secret::unlock(session, start.recovery_key()?).await?.revision);
     }
-    await_protocol(session).await?;
 
     let store = find_store(session, &start.store).await?;
     let has_scanned = await_scan(session, &store).await?;
@@ -72,19 +68,6 @@ async fn await_scan(session: &Session, store: &v1::Store) -> Result<bool> {
     }
     Err(Exit::Timeout(format!("store {name} is still being scanned; run this command again"))
         .into())
-}
-
-async fn await_protocol(session: &Session) -> Result<()> {
-    let started = Instant::now();
-
-    loop {
-        match session.ensure_protocol("a recovery", Feature::Recoveries.protocol()).await {
-            Err(_) if started.elapsed() < UPGRADE_TIMEOUT => {
-                tokio::time::sleep(POLL_INTERVAL).await
-            }
-            result => return result,
-        }
-    }
 }
 
 async fn find_store(session: &Session, wanted: &str) -> Result<v1::Store> {

@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use client::v1::{self, hosts_client::HostsClient};
-use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{Session, call, change, exit::Exit, output::plain};
@@ -33,14 +32,12 @@ const TEST: Change = Change {
 };
 
 pub(super) async fn sleep(session: &Session, name: &str) -> Result<()> {
-    session.ensure_protocol("host sleep", Feature::SleepingHosts.protocol()).await?;
     let request = v1::SleepHostRequest { mutation: None, host: name.to_owned() };
     let outcome = change!(session, HostsClient, sleep_host, request).await?;
     follow(session, name, &outcome, &SLEEP).await
 }
 
 pub(super) async fn wake(session: &Session, name: &str, test: bool) -> Result<()> {
-    session.ensure_protocol("host wake", Feature::SleepingHosts.protocol()).await?;
     let request = v1::WakeHostRequest { mutation: None, host: name.to_owned(), test };
     let outcome = change!(session, HostsClient, wake_host, request).await?;
     follow(session, name, &outcome, if test { &TEST } else { &WAKE }).await

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::{Args, value_parser};
 use client::v1::{self, rented_hosts_client::RentedHostsClient};
-use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{
@@ -92,10 +91,6 @@ fn next_return(row: &serde_json::Value) -> String {
     ends.filter(|end| !end.is_empty()).min().unwrap_or("-").to_owned()
 }
 
-async fn ensure_supported(session: &Session) -> Result<()> {
-    session.ensure_protocol("a rented host", Feature::RentedHosts.protocol()).await
-}
-
 async fn get(session: &Session, host: &str) -> Result<v1::RentedHost> {
     let request = v1::GetRentedHostRequest { host: host.to_owned(), freshness: None };
     Ok(call!(session, RentedHostsClient, get_rented_host, request).await?)
@@ -109,7 +104,6 @@ pub(super) async fn show_all(session: &Session) -> Result<()> {
 }
 
 pub(super) async fn rent(session: &Session, flags: RentFlags) -> Result<()> {
-    ensure_supported(session).await?;
     let mut request = v1::RentHostRequest {
         mutation: None,
         provider: flags.provider,
@@ -169,8 +163,6 @@ pub(super) async fn give_back(
     discard_disks: bool,
     dry_run: bool,
 ) -> Result<()> {
-    ensure_supported(session).await?;
-
     let mut request = v1::ReturnHostRequest { mutation: None, host: name, discard_disks };
     if dry_run {
         request.mutation = session.confirmed_mutation(true, 0).await?;
@@ -196,8 +188,6 @@ pub(super) async fn give_back(
 }
 
 pub(super) async fn keep(session: &Session, name: String, until: Option<String>) -> Result<()> {
-    ensure_supported(session).await?;
-
     let request = v1::KeepHostRequest { mutation: None, host: name, until };
     let outcome = change!(session, RentedHostsClient, keep_host, request).await?;
     session.client.record_revision(outcome.revision);
@@ -251,8 +241,6 @@ async fn follow(
 
 /// `provider update --trust-hosts`.
 pub(crate) async fn trust(session: &Session, provider: String, hosts: bool) -> Result<()> {
-    ensure_supported(session).await?;
-
     let what = format!(
         "provider {provider} is {} with hosts",
         if hosts { "trusted" } else { "no longer trusted" }

@@ -2,14 +2,11 @@
 
 use anyhow::Result;
 use client::v1::{self, images_client::ImagesClient};
-use domain::Feature;
 use tonic::Code;
 
 use crate::{Session, call, change, confirm::Question, exit::Exit};
 
 pub(super) async fn delete(session: &Session, project: String, name: String) -> Result<()> {
-    session.ensure_project_option(&project).await?;
-
     let text = format!("Delete image {name}?");
     let request =
         v1::DeleteImageRequest { mutation: None, image: name.clone(), project, retire: false };
@@ -19,8 +16,6 @@ pub(super) async fn delete(session: &Session, project: String, name: String) -> 
 }
 
 pub(super) async fn retire(session: &Session, project: String, name: String) -> Result<()> {
-    session.ensure_protocol("`image retire`", Feature::RetiredImages.protocol()).await?;
-
     let owner = Some(&project).filter(|name| !name.is_empty()).or(session.own_project.as_ref());
     let owner = owner.map_or("all projects".to_owned(), |name| format!("project {name}"));
     let text = format!("Delete image {name} of {owner} once nothing needs it?");
@@ -50,8 +45,6 @@ pub(super) async fn undelete(
     image: String,
     new_name: Option<String>,
 ) -> Result<()> {
-    session.ensure_protocol("`image undelete`", Feature::RetiredImages.protocol()).await?;
-
     let request = v1::GetImageRequest { image, project: project.clone(), freshness: None };
     let old = call!(session, ImagesClient, get_image, request).await?;
     if !old.retired {

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{ArgGroup, Args};
-use domain::Feature;
 use serde_json::Value;
 
 use crate::Session;
@@ -62,16 +61,5 @@ impl AccessFlags {
                  credential create NAME --role operator --project PROJECT --access-out FILE`"
             );
         }
-    }
-
-    /// Refuses flags that an older node would ignore.
-    pub(super) async fn ensure_supported(&self, session: &Session) -> Result<()> {
-        let flags = [
-            ("--option", !self.options.is_empty()),
-            ("--node-role", self.node_role),
-            ("--proxy-password-file", self.proxy_password_file.is_some()),
-        ];
-        let Some((flag, _)) = flags.into_iter().find(|(_, is_set)| *is_set) else { return Ok(()) };
-        session.ensure_protocol(flag, Feature::ProviderOptions.protocol()).await
     }
 }

@@ -24,7 +24,7 @@ use crate::{
     command::compute::vm::Project,
     confirm,
     output::{Format, count},
-    protocol, when,
+    when,
 };
 use plan::Plan;
 use report::{Report, Step};
@@ -82,18 +82,13 @@ pub(super) async fn run(session: &Session, options: Check) -> Result<()> {
     if matches!(session.output.format, Format::Manifest | Format::Focus) {
         bail!(Exit::Usage("the check does not have this format; use -o json".to_owned()));
     }
-    // An older node would ignore the VM's end.
-    session.ensure_protocol("provider check", protocol::COSTS).await?;
 
     let provider = super::get(session, options.name.clone()).await?;
-    if options.host {
-        session.ensure_protocol("--host", domain::Feature::RentedHosts.protocol()).await?;
-        if !domain::rental::has_nesting(&provider.kind) {
-            bail!(Exit::Usage(format!(
-                "--host: no hosts can be rented at a provider of the kind {}",
-                provider.kind
-            )));
-        }
+    if options.host && !domain::rental::has_nesting(&provider.kind) {
+        bail!(Exit::Usage(format!(
+            "--host: no hosts can be rented at a provider of the kind {}",
+            provider.kind
+        )));
     }
     let mut report = Report::new(&provider, options.host);
     let plan = plan::check(session, &options, provider, &mut report).await?;

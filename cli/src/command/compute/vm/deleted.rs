@@ -10,7 +10,6 @@ use crate::{
     command::compute::volume,
     confirm::{Confirm, Question},
     output::{Column, at, column, mib, number, wide},
-    protocol,
 };
 
 /// The options of `vm undelete`.
@@ -61,7 +60,6 @@ pub(crate) fn expires_in(row: &serde_json::Value) -> String {
 }
 
 pub(super) async fn show(session: &Session, project: String, page: v1::Page) -> Result<()> {
-    session.ensure_protocol("--deleted", protocol::BACKUPS).await?;
     session.output.rows(&list(session, project, page).await?, COLUMNS)
 }
 
@@ -71,7 +69,6 @@ async fn list(session: &Session, project: String, page: v1::Page) -> Result<Vec<
 }
 
 pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()> {
-    session.ensure_protocol("`vm undelete`", protocol::BACKUPS).await?;
     let name = options.name.as_ref().unwrap_or(&options.vm).clone();
     let project = options.project.resolve(session);
 
@@ -107,7 +104,6 @@ pub(crate) fn warn_of_namesakes(noun: &str, name: &str, project: &str, count: us
 }
 
 pub(super) async fn purge(session: &Session, Purge { vm, project, .. }: Purge) -> Result<()> {
-    session.ensure_protocol("`vm purge`", protocol::BACKUPS).await?;
     let project = project.resolve(session);
     let text = format!("Remove the disks of deleted VM {vm} of project {project} for good?");
     let question = Question::Ask(&text);

@@ -23,7 +23,6 @@ use crate::{
     manifest,
     output::count,
     progress::TransferBar,
-    protocol,
 };
 use package::Package;
 
@@ -44,7 +43,6 @@ pub struct Export {
 
 pub(super) async fn run(session: &Session, export: Export) -> Result<()> {
     let vm = look_up(session, &export.project.resolve(session), &export.vm).await?;
-    session.ensure_protocol("vm export", protocol::BACKUP_FILES).await?;
     let mut package = Package::begin(&export.target, &vm.name)?;
 
     let mut volumes = volume::list_all(session, &vm.project).await?;

@@ -21,7 +21,6 @@ use std::{path::PathBuf, time::Duration};
 use anyhow::{Result, anyhow};
 use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
-use domain::Feature;
 use foreign::Setting;
 use serde::Serialize;
 
@@ -130,14 +129,7 @@ impl Context {
             });
         };
 
-        // During an upgrade, a terminal keeps the way that all nodes know.
-        let has_protocol =
-            session.ensure_protocol("a direct import", Feature::Imports.protocol()).await;
-        let way = import.way(has_terminal() && has_protocol.is_ok());
-        if way == Way::Direct {
-            has_protocol?;
-        }
-
+        let way = import.way(has_terminal());
         let project = import.project.clone().resolve(session);
         Ok(Context {
             defaults: vm::create::defaults(session, &project).await?,

@@ -15,7 +15,6 @@ pub(super) async fn run(
 ) -> Result<()> {
     let vm = look_up(session, &project, &name).await?;
     let volumes = volume::list_all(session, &project).await?;
-    session.ensure_encrypt_option(to.encrypt).await?;
     let pool = to.pool(vm.spec.as_ref().map_or("", |spec| &spec.pool));
     let is_left = |it: &v1::Volume| !to.stays() && it.pool != pool || to.encrypt && !it.encrypt;
     let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && is_left(it)).collect();

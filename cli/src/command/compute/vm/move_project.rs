@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
-use domain::Feature;
 
 use super::Project;
 use crate::{Session, change};
@@ -29,7 +28,6 @@ pub struct Move {
 
 pub(super) async fn run(session: &Session, options: Move) -> Result<()> {
     let Move { vm, project, to_project, name, network } = options;
-    session.ensure_protocol("vm move", Feature::ProjectMoves.protocol()).await?;
 
     let done = format!("VM {vm} moved to project {to_project}");
     let start = format!("novacron vm start {} -p {to_project}", name.as_ref().unwrap_or(&vm));

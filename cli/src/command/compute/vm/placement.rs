@@ -9,7 +9,7 @@ use crate::{
     exit::Exit,
     output::{Column, at, column, number, plain, wide},
     price,
-    spec::place::has_rules,
+    spec::{network_config, place::has_rules},
 };
 
 const COLUMNS: &[Column] = &[
@@ -97,7 +97,7 @@ pub(super) async fn plan(
     spec: v1::VmSpec,
     from: Option<(String, String)>,
 ) -> Result<Option<v1::PlannedVm>> {
-    session.ensure_spec_options(&[&spec]).await?;
+    network_config::check_for_windows(&spec)?;
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
     let vm = v1::WantedVm { project, name, spec: Some(spec), from };
     let request = v1::PlanVmsRequest { vms: vec![vm], exact: true, ..Default::default() };

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
-use domain::Feature;
 
 use super::{Project, create::user_data_with_keys, look_up};
 use crate::{
@@ -37,7 +36,6 @@ pub struct Rebuild {
 
 pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
     let Rebuild { name, project, image, user_data, ssh_keys, .. } = options;
-    session.ensure_protocol("vm rebuild", Feature::Rebuilds.protocol()).await?;
     let (user_data, user_data_bytes) = match user_data {
         Some(path) => {
             let (text, bytes) = user_data::read_and_check(&path)?;

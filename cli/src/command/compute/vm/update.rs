@@ -9,7 +9,7 @@ use crate::{
     Session, call, change,
     command::compute::volume,
     exit::Exit,
-    spec::{SpecFlags, help, nic, parse_mib},
+    spec::{SpecFlags, help, network_config, nic, parse_mib},
     unit::format_mib,
 };
 
@@ -73,9 +73,9 @@ async fn update(session: &Session, name: &str, options: &Update) -> Result<()> {
         spec.host.clear();
     }
     let changes_spec = vm.spec.as_ref() != Some(&spec);
+    network_config::check_for_windows(&spec)?;
 
     // Check the disks first, so that a wrong size or a full quota changes nothing.
-    session.ensure_spec_options(&[&spec]).await?;
     let disks = plan_disks(session, &vm, &options.add_disks).await?;
     for volume in &options.remove_disks {
         let text =

@@ -3,7 +3,6 @@
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, volumes_client::VolumesClient};
-use domain::Feature;
 
 use crate::{
     Session, all_pages, change,
@@ -14,8 +13,6 @@ use crate::{
     confirm::{Confirm, Question},
     output::{Column, at, column, mib, showing, wide},
 };
-
-const PROTOCOL: u32 = Feature::VolumeUndelete.protocol();
 
 /// The options of `volume delete`.
 #[derive(Args, Clone, Debug)]
@@ -70,8 +67,6 @@ pub(super) async fn show(
     page: v1::Page,
     all_projects: bool,
 ) -> Result<()> {
-    session.ensure_protocol("--deleted", PROTOCOL).await?;
-
     let rows = list(session, project, page).await?;
     session.output.rows(&rows, &showing(COLUMNS, "PROJECT", all_projects))
 }
@@ -136,8 +131,6 @@ pub(crate) async fn hint_at_deleted(session: &Session, project: String) {
 }
 
 pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()> {
-    session.ensure_protocol("`volume undelete`", PROTOCOL).await?;
-
     let project = options.project.resolve(session);
     let page = v1::Page { page_size: 1000, ..Default::default() };
     let deleted = list(session, project.clone(), page).await.unwrap_or_default();
@@ -156,8 +149,6 @@ pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()>
 }
 
 pub(super) async fn purge(session: &Session, Purge { volume, project, .. }: Purge) -> Result<()> {
-    session.ensure_protocol("`volume purge`", PROTOCOL).await?;
-
     let project = project.resolve(session);
     let text = format!("Remove the data of deleted volume {volume} of project {project} for good?");
     let done = format!("volume {volume} purged");

@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use client::v1::{self, credentials_client::CredentialsClient};
-use domain::Feature;
 
 use crate::{Exit, Session, call, output::plain};
 
@@ -36,7 +35,6 @@ pub(super) async fn run(
     project: String,
     words: &[String],
 ) -> Result<()> {
-    session.ensure_protocol("credential can", Feature::Grants.protocol()).await?;
     let command = words[..words.len().min(2)].join(" ");
     let (call, vm) = match CALLS.iter().find(|(name, _)| *name == command) {
         Some((_, call)) => ((*call).to_owned(), words.get(2)),

@@ -142,7 +142,6 @@ impl Reading {
         is_download: bool,
     ) -> Result<Reading> {
         let (backup, path) = split(source)?;
-        session.ensure_protocol("a file in a backup", crate::protocol::BACKUP_FILES).await?;
         let source = Source { backup: backup.to_owned(), at, from, project };
         let backup = source.find(session).await?;
 

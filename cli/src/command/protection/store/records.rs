@@ -12,7 +12,6 @@ use crate::{
     confirm::Confirm,
     exit::Exit,
     output::{Column, at, column, plain},
-    protocol,
 };
 
 pub(super) const CLUSTER_BACKUP_COLUMNS: &[Column] = &[
@@ -21,14 +20,6 @@ pub(super) const CLUSTER_BACKUP_COLUMNS: &[Column] = &[
     column("STATE", |row| at(row, "state")),
     column("CLUSTER", |row| if row["foreign"] == true { "another" } else { "this" }.to_owned()),
 ];
-
-/// Refuses a limit while a node could ignore it.
-pub(super) async fn checked_limit(session: &Session, max: Option<u32>) -> Result<Option<u32>> {
-    if max.is_some() {
-        session.ensure_protocol("--max-uploads", protocol::STORE_RECORDS).await?;
-    }
-    Ok(max)
-}
 
 /// Waits until the store has no job, since it runs one at a time. With `--async`, the cluster refuses instead.
 pub(super) async fn await_idle(session: &Session, name: &str) -> Result<()> {
@@ -53,7 +44,6 @@ pub(super) async fn await_idle(session: &Session, name: &str) -> Result<()> {
 }
 
 pub(super) async fn accept_loss(session: &Session, name: &str, confirm: Confirm) -> Result<()> {
-    session.ensure_protocol("`store accept-loss`", protocol::STORE_RECORDS).await?;
     let count = get(session, name).await?.missing_backups;
     confirm.ask(&format!("Give up the missing backups of store {name} ({count})?")).await?;
     let mut outcome = None;
@@ -68,7 +58,6 @@ pub(super) async fn accept_loss(session: &Session, name: &str, confirm: Confirm)
 }
 
 pub(super) async fn assign(session: &Session, name: &str, project: &str) -> Result<()> {
-    session.ensure_protocol("`store assign`", protocol::STORE_RECORDS).await?;
     let count = get(session, name).await?.foreign_backups.get(project).copied().unwrap_or(0);
     let mut outcome = None;
     for _ in 0..batches(count) {

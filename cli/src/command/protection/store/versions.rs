@@ -1,9 +1,8 @@
 //! A store's Object Lock, and the time as of which it is read.
 
-use anyhow::Result;
 use client::v1;
 
-use crate::{Session, protocol, when};
+use crate::{Session, when};
 
 /// Parses `--as-of` to the API's text.
 pub(super) fn as_of(text: &str) -> Result<String, String> {
@@ -11,11 +10,6 @@ pub(super) fn as_of(text: &str) -> Result<String, String> {
         return Ok(String::new());
     }
     when::moment(text).map(|time| format!("{time:.3}"))
-}
-
-/// Refuses an option while a node could ignore it.
-pub(super) async fn ensure_known(session: &Session, option: &str, is_given: bool) -> Result<()> {
-    if is_given { session.ensure_protocol(option, protocol::OBJECT_LOCK).await } else { Ok(()) }
 }
 
 /// Prints whether a store is read-only, and for how long it is locked.

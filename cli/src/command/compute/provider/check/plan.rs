@@ -229,13 +229,6 @@ impl<'a> FreeChecks<'a> {
                 .with_message(&provider.message));
         }
 
-        // An older node would accept the update below without asking the cloud.
-        let request = v1::GetClusterRequest { freshness: None };
-        let cluster = call!(self.session, ClustersClient, get_cluster, request).await?;
-        if cluster.protocol_version < domain::Feature::RegionChanges.protocol() {
-            return Ok(Observation::not_checked("it needs all nodes to be upgraded"));
-        }
-
         // A node logs in to each region that an update names, also in a dry run.
         let mutation = self.session.client.new_mutation().await?.unwrap_or_default();
         let request = v1::UpdateProviderRequest {

@@ -5,7 +5,13 @@ use client::v1::{self, vms_client::VmsClient};
 use domain::vm::EMPTY_IMAGE;
 
 use super::{Context, Way, copy, nics, plan::Plan, upload};
-use crate::{Session, call, command::compute::vm, exit::Exit, output::plain, protocol, spec::nic};
+use crate::{
+    Session, call,
+    command::compute::vm,
+    exit::Exit,
+    output::plain,
+    spec::{network_config, nic},
+};
 
 /// Plans the VMs together, each as if those before it existed.
 pub(super) async fn plan_vms(
@@ -22,10 +28,11 @@ async fn request(
     context: &Context,
     plans: &[&Plan],
 ) -> Result<v1::PlanVmsRequest> {
-    session.ensure_spec_options(&Vec::from_iter(plans.iter().map(|plan| &plan.spec))).await?;
     let mut request = v1::PlanVmsRequest { exact: true, ..Default::default() };
 
     for plan in plans {
+        network_config::check_for_windows(&plan.spec)?;
+
         let mut spec = plan.spec.clone();
         let missing =
             nics::resolve_vlans(session, &context.project, &plan.vlans, &mut spec).await?;
@@ -99,11 +106,6 @@ pub(super) async fn ensure_admitted(
             "warning: VM {} has come from this configuration too; run only one of them",
             earlier.name
         );
-    }
-
-    // An older cluster has no empty image, and so refuses the VM only after the upload.
-    if session.ensure_protocol("an import", protocol::ANY_GUEST).await.is_err() {
-        return session.ensure_spec_options(&[&plan.spec]).await.map(|()| None);
     }
 
     let Some(planned) = plan_vms(session, context, &[plan]).await?.pop() else { return Ok(None) };

@@ -10,7 +10,6 @@ use super::{plan::Plan, sanitize_name};
 use crate::{
     Session, call, change,
     command::compute::{image, vm},
-    protocol,
     source::{check_cancelled, foreign::Disk, run_blocking},
 };
 
@@ -56,9 +55,6 @@ pub(super) async fn create(
     let Plan { mut spec, disks, .. } = plan;
     let (project, name) = (request.project.clone(), request.name.clone());
     let (data, boot): (Vec<_>, Vec<_>) = disks.into_iter().partition(|(position, _)| *position > 0);
-    if !data.is_empty() {
-        session.ensure_protocol("an import of further disks", protocol::ANY_GUEST).await?;
-    }
 
     let uploads_boot_disk = !boot.is_empty();
     for source in boot {
@@ -107,7 +103,6 @@ async fn add_image(
     os: &str,
     (position, disk): (usize, Arc<Disk>),
 ) -> Result<u32> {
-    session.ensure_project_option(project).await?;
     image::ensure_name_free(session, project, name).await?;
     let [project, name, os, origin] = [project, name, os, &disk.name].map(str::to_owned);
     let get =
