@@ -12,6 +12,7 @@ pub mod envelope;
 pub mod event;
 pub(crate) mod hooks;
 pub mod invariant;
+pub mod proposal;
 pub(crate) mod reconcile;
 pub mod reference;
 pub mod request;

@@ -18,6 +18,7 @@ mod money;
 mod monitoring;
 mod networking;
 mod property;
+mod proposals;
 mod protection;
 mod protocol;
 mod random_cluster;

@@ -5,13 +5,13 @@ use std::{sync::Arc, time::Duration};
 use backon::{BackoffBuilder, ExponentialBuilder};
 use bytes::Bytes;
 use domain::{
-    Feature,
     audit::Origin,
     codec,
     envelope::{Command, Envelope, Outcome, Request},
     id::NodeId,
     limit,
     principal::Principal,
+    proposal,
     rejected::{Reason, Rejected},
 };
 use openraft::{errors::ClientWriteError, impls::ProgressResponder};
@@ -83,11 +83,11 @@ impl Core {
         request: Option<Request>,
         command: Command,
     ) -> Result<Outcome, ProposeError> {
-        self.check_protocol(&command)?;
+        self.check_protocol(&command).await?;
+
         let deadline = Instant::now() + self.timing.request_timeout;
         let safe_to_repeat = request.is_some();
         let trace = telemetry::trace::current();
-        let origin = origin.filter(|_| self.views.borrow().state.has(Feature::Audit));
         let mut propose =
             ProposeRequest { principal, request, trace, origin, pinned_leader: None, command };
         let mut hint = None;
@@ -99,8 +99,7 @@ impl Core {
                 Some(leader) => (Some(leader), None),
                 None => {
                     let ballot = self.ballot_of_leader();
-                    let is_pinned = self.views.borrow().state.has(Feature::PinnedProposals);
-                    (ballot.map(|ballot| ballot.node), ballot.filter(|_| is_pinned))
+                    (ballot.map(|ballot| ballot.node), ballot)
                 }
             };
             propose.pinned_leader = pinned_leader;
@@ -143,9 +142,18 @@ impl Core {
         }
     }
 
-    /// Refuses a command that needs a newer protocol than the cluster's. It would stop nodes with an older release.
-    fn check_protocol(&self, command: &Command) -> Result<(), Rejected> {
-        self.views.borrow().state.ensure_protocol(command.protocol())
+    /// Refuses a command that would stop a node of an older release.
+    async fn check_protocol(&self, command: &Command) -> Result<(), Rejected> {
+        let check = || proposal::check(&self.views.borrow().state, command);
+        if check().is_ok() {
+            return Ok(());
+        }
+
+        // After a start on old data, the leader raises the protocol within seconds.
+        let mut views = self.views.clone();
+        let raised = views.wait_for(|view| !proposal::awaits_upgrade(&view.state));
+        drop(tokio::time::timeout(self.timing.request_timeout, raised).await);
+        check()
     }
 
     async fn propose_once(

@@ -3,12 +3,13 @@
 use std::time::{Duration, Instant};
 
 use domain::{
-    Feature, State,
+    State,
     cluster::PROTOCOL_VERSION,
     envelope::Command,
     id::NodeId,
     limit,
     node::{HealthReport as Report, NodeCommand, NodeProblem, NodeProblemKind, ReportedCondition},
+    proposal,
 };
 
 use crate::{
@@ -47,14 +48,14 @@ impl PeriodicTask for Health {
             problems: Vec::new(),
         };
         let view = context.store.view();
-        if view.state.has(Feature::RefusedHosts) {
+        let problems = context.problems.lasting(Instant::now());
+
+        // If this node was started beside a release that it cannot work with, these fields would stop the others.
+        if !proposal::awaits_upgrade(&view.state) {
             let refused = context.hosts.iter().filter_map(|host| {
                 Some((host.name.clone(), host.lasting_drive_failure(STARTUP_GRACE)?))
             });
             report.refused_hosts = refused.collect();
-        }
-        let problems = context.problems.lasting(Instant::now());
-        if view.state.has(Feature::NodeProblems) {
             report.problems = problems;
         }
 
