@@ -15,6 +15,8 @@ mod openapi;
 mod secrets;
 #[path = "build/services.rs"]
 mod services;
+#[path = "build/since.rs"]
+mod since;
 
 use std::{
     env,
@@ -104,6 +106,7 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     fs::write(out.join("methods.rs"), access::methods(&all.descriptor_pool())?)?;
     fs::write(out.join("routes.rs"), access::routes(&compiler.descriptor_pool())?)?;
     fs::write(out.join("changes.rs"), changes::impls(&all.descriptor_pool()))?;
+    fs::write(out.join("since.rs"), since::impls(&all.descriptor_pool()))?;
     fs::write(out.join("secrets.rs"), secrets::of_vm_spec(&all.descriptor_pool())?)?;
     fs::write(out.join("traits.rs"), services::traits(&all.descriptor_pool())?)?;
     fs::write(out.join("clients.rs"), services::clients(&all.descriptor_pool())?)?;

@@ -2,14 +2,15 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 use tonic::{Request, Status, transport::Channel};
 
-use crate::{Client, Error, error, retry_delays};
+use crate::{Client, Error, error, protocol::Requirement, retry_delays};
 
 pub(crate) struct Attempts<'a> {
     client: &'a Client,
     pub(crate) deadline: Instant,
+    requirement: Requirement,
     started: Instant,
     has_waited_for_background: bool,
     /// The index of the node that the current attempt uses.
@@ -20,11 +21,12 @@ pub(crate) struct Attempts<'a> {
 }
 
 impl Attempts<'_> {
-    pub(crate) fn new(client: &Client) -> Attempts<'_> {
+    pub(crate) fn new(client: &Client, requirement: Requirement) -> Attempts<'_> {
         let started = Instant::now();
         Attempts {
             client,
             deadline: started + client.deadline,
+            requirement,
             started,
             has_waited_for_background: false,
             node: 0,
@@ -33,14 +35,25 @@ impl Attempts<'_> {
         }
     }
 
-    /// Returns the channel and the headers for the next attempt.
-    pub(crate) fn begin(&mut self) -> (Channel, Request<()>) {
-        self.node = self.client.nodes.current();
+    /// Returns the channel and the headers for the next attempt, at a node that understands the request.
+    pub(crate) async fn begin(&mut self) -> Result<(Channel, Request<()>), Error> {
+        loop {
+            self.node = self.client.nodes.current();
+            let node = self.client.nodes.get(self.node);
+            match timeout_at(self.deadline, self.requirement.check(&node)).await {
+                Ok(Ok(())) => return Ok((node.channel, self.headers())),
+                Ok(Err(status)) => self.failed(status)?.await,
+                Err(_) => self.timed_out()?.await,
+            }
+        }
+    }
+
+    fn headers(&self) -> Request<()> {
         let left = self.deadline.saturating_duration_since(Instant::now());
         // In whole milliseconds, most calls have the same header, which HTTP/2 then sends as one byte.
         let left =
             left + Duration::from_nanos((1_000_000 - left.subsec_nanos() % 1_000_000).into());
-        (self.client.nodes.get(self.node).channel, self.client.request((), left))
+        self.client.request((), left)
     }
 
     /// Returns the delay before the next attempt, or the error that ends the call.

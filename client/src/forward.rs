@@ -36,7 +36,7 @@ impl Client {
         let mut errors = BTreeMap::new();
         loop {
             let current = self.nodes.current();
-            let nodes::Node { address, mut channel } = self.nodes.get(current);
+            let nodes::Node { address, mut channel, .. } = self.nodes.get(current);
             let attempt = async {
                 std::future::poll_fn(|context| channel.poll_ready(context)).await?;
                 channel.call(request()).await

@@ -10,6 +10,7 @@ mod discovery;
 mod error;
 mod forward;
 mod nodes;
+mod protocol;
 mod upload;
 mod watch;
 
@@ -17,7 +18,7 @@ pub use backup::Backup;
 pub use changes::ChangeStream;
 pub use discovery::Discovery;
 pub use error::Error;
-pub use proto::v1;
+pub use proto::{ApiRequest, v1};
 pub use tonic::Code;
 pub use upload::Upload;
 pub use watch::Watch;
@@ -35,6 +36,7 @@ use tonic::{
 
 use attempts::Attempts;
 use nodes::Nodes;
+use protocol::Requirement;
 
 /// The endpoints, credential and timeout of a client.
 #[derive(Clone, Debug)]
@@ -214,26 +216,25 @@ impl Client {
         let cluster = self.call(message, async |channel, request| {
             v1::clusters_client::ClustersClient::new(channel).get_cluster(request).await
         });
-        let revision = cluster.await?.revision;
-        self.record_revision(revision);
-        Ok(revision)
+        let cluster = cluster.await?;
+
+        self.record_revision(cluster.revision);
+        self.nodes.record_protocol(cluster.protocol_version);
+        Ok(cluster.revision)
     }
 
     /// Calls `method`. After a retryable error it tries the next node, until the deadline.
     ///
     /// # Errors
     /// [`Error::Refused`] if the cluster refuses; [`Error::Unreachable`], with each node's error, if none responds.
-    pub async fn call<Q, A>(
+    pub async fn call<Q: ApiRequest, A>(
         &self,
         message: Q,
         method: impl AsyncFn(Channel, Request<Q>) -> Result<Response<A>, Status>,
-    ) -> Result<A, Error>
-    where
-        Q: Clone,
-    {
-        let mut attempts = Attempts::new(self);
+    ) -> Result<A, Error> {
+        let mut attempts = Attempts::new(self, Requirement::of(&message));
         loop {
-            let (channel, request) = attempts.begin();
+            let (channel, request) = attempts.begin().await?;
             let (metadata, extensions, ()) = request.into_parts();
             let call = method(channel, Request::from_parts(metadata, extensions, message.clone()));
             match tokio::time::timeout_at(attempts.deadline, call).await {
@@ -248,7 +249,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::call`].
-    pub async fn call_when_idle<Q: Clone, A>(
+    pub async fn call_when_idle<Q: ApiRequest, A>(
         &self,
         message: Q,
         timeout: Duration,

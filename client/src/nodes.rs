@@ -3,7 +3,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicU32, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -22,6 +22,8 @@ pub(crate) struct Node {
     /// `host:port`.
     pub(crate) address: Arc<str>,
     pub(crate) channel: Channel,
+    /// A protocol that the node is known to support; 0 at first.
+    pub(crate) protocol: Arc<AtomicU32>,
 }
 
 pub(crate) struct Nodes {
@@ -87,6 +89,13 @@ impl Nodes {
         self.current.store(index, Ordering::Relaxed);
     }
 
+    /// Records the cluster's protocol, which every node supports.
+    pub(crate) fn record_protocol(&self, protocol: u32) {
+        for node in self.all.read().iter() {
+            node.protocol.fetch_max(protocol, Ordering::Relaxed);
+        }
+    }
+
     /// Adds unknown nodes. Invalid addresses are skipped: they come from the cluster, so the caller cannot fix them.
     pub(crate) fn learn(&self, addresses: &[String]) {
         let mut all = self.all.write();
@@ -107,5 +116,5 @@ fn node(address: &str, tls: &ClientTlsConfig) -> Result<Node, Error> {
         .keep_alive_timeout(Duration::from_secs(5))
         .keep_alive_while_idle(true)
         .tcp_nodelay(true);
-    Ok(Node { address: address.into(), channel: endpoint.connect_lazy() })
+    Ok(Node { address: address.into(), channel: endpoint.connect_lazy(), protocol: Arc::default() })
 }

@@ -42,7 +42,7 @@ impl Client {
         let mut errors = BTreeMap::new();
         let first = self.nodes.current();
         for number in first..first + self.nodes.count() {
-            let Node { address, channel } = self.nodes.get(number);
+            let Node { address, channel, .. } = self.nodes.get(number);
             let mut holder = String::new();
             let mut failed = None;
             for file in files {

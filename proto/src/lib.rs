@@ -6,11 +6,14 @@ pub mod field;
 mod grpc;
 mod method;
 mod shared;
+mod since;
 mod transcoder;
 
+pub use domain::cluster::PROTOCOL_PREVIOUS;
 pub use grpc::{AnyApi, BytesCodec, Messages, Pending, Reply, serve};
 pub use method::{METHODS, Method, Needs, Reach};
 pub use shared::Shared;
+pub use since::{ApiRequest, NewField};
 pub use transcoder::Transcoder;
 
 /// The protocol between nodes.
