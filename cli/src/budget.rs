@@ -19,7 +19,7 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("NEXT MONTH", |row| amount(row, "budget.takenNextMonthMicros")),
 ];
 
-/// Formats an amount. JSON omits zeros, and an older cluster sends no `budget` at all.
+/// Formats an amount. JSON omits zeros, and a grant gets no `budget` at all.
 fn amount(row: &Value, path: &str) -> String {
     let missing = if row["budget"].is_null() { "-" } else { "0.00" };
     cents_at(row, path).unwrap_or_else(|| missing.to_owned())

@@ -17,7 +17,7 @@ pub(crate) struct DryRun {
     /// The losses and warnings of the accepted calls, and whether all would change nothing.
     pub(crate) outcome: v1::Outcome,
     pub(crate) refusals: Vec<Refusal>,
-    /// The object after the calls, without its secrets. `None` if the node is too old to tell.
+    /// The object after the calls, without its secrets. `None` if it is missing, or the calls were checked singly.
     pub(crate) object: Option<Values>,
 }
 
@@ -88,8 +88,8 @@ impl Cluster<'_> {
         }
     }
 
-    /// Returns an object as a request to update it would leave it, without its secrets. `None` if the node is too old to
-    /// tell.
+    /// Returns an object as a request to update it would leave it, without its secrets. `None` if the cluster would
+    /// refuse the request.
     ///
     /// # Errors
     /// If the cluster is unreachable.
@@ -126,12 +126,7 @@ impl Cluster<'_> {
         let response = self.client().call(request, async |channel, request| {
             PlansClient::new(channel).plan_changes(request).await
         });
-        let mut results = match response.await {
-            Err(error) if error.code() == Some(Code::Unimplemented) => {
-                return self.dry_run_singly(calls).await;
-            }
-            response => response?.results,
-        };
+        let mut results = response.await?.results;
 
         let mut run = DryRun::new();
         if let Some((kind, _)) = then_read {
@@ -151,7 +146,7 @@ impl Cluster<'_> {
         Ok(run)
     }
 
-    /// Checks each call on the present state, which is all that a node of 0.1.0 can do.
+    /// Checks each call on the present state, for a list that is too long for one `PlanChanges`.
     async fn dry_run_singly(&self, calls: &[Call]) -> Result<DryRun> {
         let mut run = DryRun::new();
         for (index, call) in calls.iter().enumerate() {

@@ -276,7 +276,7 @@ fn is_stalled(cluster: &v1::Cluster) -> bool {
 fn print_health(cluster: &v1::Cluster) {
     let voters = cluster.nodes.iter().filter(is_voter).count();
     // Only the leader knows which voters are reachable.
-    if is_from_leader(cluster) {
+    if cluster.from_leader {
         println!("voters     {voters}, of which {} can fail", cluster.losable);
     } else {
         println!("voters     {voters}; the leader did not report how many of them can fail");
@@ -364,18 +364,13 @@ fn nodes(
     session.output.rows(&rows, &[COLUMNS, &[STATE_COLUMN]].concat())
 }
 
-/// Whether the response has the leader's data. Older nodes do not set `from_leader`.
-fn is_from_leader(cluster: &v1::Cluster) -> bool {
-    cluster.from_leader || cluster.answered_by == cluster.leader
-}
-
 /// Describes whether the leader can reach a node.
 fn reachability(cluster: &v1::Cluster, node: &v1::Node) -> String {
     /// A voter that has not responded for longer counts as unreachable.
     const SILENCE_MS_MAX: u64 = 2_000;
     match node.silent_ms {
         _ if node.asleep => "asleep".to_owned(),
-        _ if !is_from_leader(cluster) => "unknown".to_owned(),
+        _ if !cluster.from_leader => "unknown".to_owned(),
         Some(ms) if node.role == "leader" && ms > SILENCE_MS_MAX => {
             format!("disk stalled for {} s", ms / 1_000)
         }

@@ -119,8 +119,8 @@ fn read_standby(spec: &mut Values) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks `ports: []`, which may be a list that has lost its last port. Older releases export it for all ports, so it
-/// is refused only if it opens a port.
+/// Checks `ports: []`, which may be a list that has lost its last port. Manifests that 0.1.0 exported have it for all
+/// ports, so it is refused only if it opens a port.
 pub(crate) fn check_empty_ports(file: &Described, current: Option<&Values>) -> Result<(), Invalid> {
     if *get(&file.fields, "ports") != json!([]) || !has_sources(&file.wanted(None)) {
         return Ok(());

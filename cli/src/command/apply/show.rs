@@ -16,10 +16,6 @@ pub(super) fn describe_changes(row: &v1::PlannedVm) -> String {
         format!("{} {} → {}", change.field, value(&change.old), value(&change.new))
     });
     let mut words = changes.collect::<Vec<_>>().join(", ");
-    if words.is_empty() {
-        // Older nodes send only the names of the fields.
-        words = row.fields.join(", ");
-    }
     if row.takes == "next_start" {
         words.push_str("; takes effect when the VM is rebooted");
     }

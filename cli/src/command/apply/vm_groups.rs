@@ -33,9 +33,6 @@ pub(super) async fn plan(
     let row = call!(session, VmGroupsClient, plan_vm_group, request).await;
     let mut row = row.with_context(|| format!("VM group {name}"))?;
 
-    // Older nodes ignore `omit_secrets` here.
-    proto::convert::vm::omit_planned_secrets(&mut row);
-
     // A manifest with the template that is back in use gives the failed one up.
     let ends_rollback =
         wanted.sets_template() && old.as_ref().is_some_and(|old| old.rollback.is_some());

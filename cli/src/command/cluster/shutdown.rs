@@ -188,19 +188,12 @@ impl Progress {
         }
 
         // The two responses may come from different nodes.
-        let activity = cluster.activities.iter().find(|activity| activity.kind == "shutdown");
-        if operation.step != "wait" || activity.is_some_and(|activity| activity.step != "wait") {
+        let activity = cluster.activities.iter().find(|activity| activity.kind == "shutdown")?;
+        if operation.step != "wait" || activity.step != "wait" {
             return None;
         }
 
-        let problems = match activity {
-            Some(activity) => activity.problems.join("; "),
-            // An older node lists no activities.
-            None if cluster.hosts_ready + cluster.hosts_asleep < cluster.hosts => {
-                "a host is unreachable, and its VMs may still run".to_owned()
-            }
-            None => String::new(),
-        };
+        let problems = activity.problems.join("; ");
         let has_far_nodes = cluster.nodes.iter().any(|node| node.far.is_some());
         let place = if has_far_nodes { " at the site" } else { "" };
         let text = format!(

@@ -14,20 +14,9 @@ pub(super) fn subject(change: &v1::Change) -> (&str, &str) {
         Some(row) if !row.host.is_empty() => ("host", &row.host),
         Some(row) if !row.store.is_empty() => ("store", &row.store),
         Some(row) => ("operation", &row.kind),
-        None => (&change.kind, name(change)),
+        None if change.name.is_empty() => (&change.kind, &change.object),
+        None => (&change.kind, &change.name),
     }
-}
-
-/// Returns the object's name. Older nodes do not set `Change::name`.
-fn name(change: &v1::Change) -> &str {
-    let known = [
-        Some(&change.name),
-        change.vm.as_ref().map(|row| &row.name),
-        change.host.as_ref().map(|row| &row.name),
-        change.image.as_ref().map(|row| &row.name),
-        Some(&change.object),
-    ];
-    known.into_iter().flatten().find(|name| !name.is_empty()).map_or("", String::as_str)
 }
 
 /// Returns the rows of an event. An object and the operation on it share one row.
@@ -75,13 +64,7 @@ fn merge(row: &mut Value, operation: Value) {
 
 /// Returns a short verb for the change.
 fn verb(change: &v1::Change) -> String {
-    let Some(operation) = &change.operation else {
-        return match (change.verb.as_str(), change.deleted) {
-            ("", true) => "deleted".to_owned(),
-            ("", false) => "changed".to_owned(),
-            (verb, _) => verb.to_owned(),
-        };
-    };
+    let Some(operation) = &change.operation else { return change.verb.clone() };
     let kind = match operation.kind.as_str() {
         "restore_backup" => "restore",
         "store_job" => "job",
@@ -225,8 +208,8 @@ mod tests {
             vec![change("image", "tiny", "deleted"), change("credential", "bob", "revoked")],
             &["image|tiny|deleted|alice|", "credential|bob|revoked|alice|"],
         );
-        // An event from an older node.
-        let old = v1::Change { by: String::new(), ..change("token", "", "") };
-        check(vec![old], &["token|01a2|changed|node:1|"]);
+        // A token has no name, and the caller may not see who has changed it.
+        let token = v1::Change { by: String::new(), ..change("token", "", "changed") };
+        check(vec![token], &["token|01a2|changed|node:1|"]);
     }
 }

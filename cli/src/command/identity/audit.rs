@@ -189,13 +189,11 @@ fn warn_of_incomplete(chain: &str) {
     );
 }
 
-/// Whether the cluster lacks records of a chain. Nodes of 0.1.0 keep none of a removed node, and do not say so.
+/// Whether the cluster lacks records of a chain.
 fn is_incomplete(head: &v1::AuditHead) -> bool {
-    head.missing > 0 || is_unreadable(head)
-}
-
-fn is_unreadable(head: &v1::AuditHead) -> bool {
-    !head.ended && head.node.is_empty() && is_of_accesses(head)
+    // An export of 0.1.0 has no records of a removed node, and its head shows that only by the missing name.
+    let is_unnamed = !head.ended && head.node.is_empty() && is_of_accesses(head);
+    head.missing > 0 || is_unnamed
 }
 
 fn is_of_accesses(head: &v1::AuditHead) -> bool {
@@ -225,7 +223,7 @@ async fn export(session: &Session, directory: &Path) -> Result<()> {
         if is_incomplete(head) {
             warn_of_incomplete(&head.chain);
         }
-        if is_unreadable(head) || (head.ended && head.missing >= head.number) {
+        if head.ended && head.missing >= head.number {
             continue;
         }
         match export_chain(session, directory, head).await {

@@ -124,7 +124,7 @@ pub(crate) fn is_output_discarded() -> bool {
 
 /// Tells a rotation after a theft that the recovery key was printed. Until then it waits for another data key.
 async fn confirm_shown(session: &Session, shown_data_key: u32) -> Result<()> {
-    // Older clusters lack this call.
+    // The new key is in use, so a failure to ask about a theft must not fail the command.
     let request = v1::GetAuthorityRequest::default();
     let authority = call!(session, UpkeepClient, get_authority, request).await;
     if !authority.is_ok_and(|authority| authority.compromised) || is_output_discarded() {

@@ -94,11 +94,7 @@ const COLUMNS: &[Column] = &[
     }),
     column("TEST", |row| duration(row, "testEverySeconds")),
     wide("TIME ZONE", |row| at(row, "timeZone")),
-    wide("MAX AGE", |row| {
-        // Older nodes have only the second field.
-        let is_new = row.get("effectiveMaxAgeSeconds").is_some();
-        duration(row, if is_new { "effectiveMaxAgeSeconds" } else { "maxAgeSeconds" })
-    }),
+    wide("MAX AGE", |row| duration(row, "effectiveMaxAgeSeconds")),
     wide("KEEP DELETED", |row| duration(row, "keepDeletedSeconds")),
     wide("SKIPPED DISKS", |row| list(row, "skipDisks")),
     wide("BANDWIDTH", |row| match number(row, "bandwidthMibPerSecond").as_str() {

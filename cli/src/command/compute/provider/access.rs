@@ -6,8 +6,6 @@ use anyhow::{Context, Result};
 use clap::{ArgGroup, Args};
 use serde_json::Value;
 
-use crate::Session;
-
 /// The credentials and options of a cloud account.
 #[derive(Args, Clone, Debug)]
 #[command(group = ArgGroup::new("login").args(["credentials", "node_role"]))]

@@ -130,7 +130,7 @@ pub(super) async fn explain(
     let cloud = options_for(session, project, name, flags).await;
     let estimate = match estimate(session, project, name, flags, cloud).await {
         Ok(estimate) if !estimate.check_script.is_empty() => estimate,
-        // The dry run has passed, and an older cluster lacks this call.
+        // The dry run has passed, so this only adds to its report.
         Ok(_) | Err(client::Error::Refused(_)) => return Ok(()),
         Err(error) => return Err(error.into()),
     };

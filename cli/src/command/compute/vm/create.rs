@@ -6,13 +6,12 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
 use domain::vm::EMPTY_IMAGE;
-use tonic::Code;
 
 use super::{Project, clone, identity, placement};
 use crate::{
     Session, call,
     exit::Exit,
-    spec::{SpecFlags, help, nic, ssh_keys},
+    spec::{SpecFlags, help, ssh_keys},
 };
 
 /// The image without files that VMs name if they bring their disks along.
@@ -206,19 +205,7 @@ async fn has_windows(session: &Session, project: &str, spec: &v1::VmSpec) -> boo
 
 pub(super) async fn defaults(session: &Session, project: &str) -> Result<v1::VmDefaults> {
     let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
-    match call!(session, VmsClient, get_vm_defaults, request).await {
-        Err(error) if error.code() == Some(Code::Unimplemented) => {
-            let (nics, failover_in_pool) = (vec![nic::on("nat")], "stay".to_owned());
-            Ok(v1::VmDefaults {
-                vcpus: 1,
-                memory_mib: 1024,
-                nics,
-                failover_in_pool,
-                ..Default::default()
-            })
-        }
-        defaults => Ok(defaults?),
-    }
+    Ok(call!(session, VmsClient, get_vm_defaults, request).await?)
 }
 
 /// Returns why a VM cannot restart on another host with its disks.

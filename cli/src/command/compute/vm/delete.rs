@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Session,
-    command::compute::{snapshot, volume},
+    command::compute::snapshot,
     confirm::{Confirm, Question},
     output::plain,
 };
@@ -52,8 +52,7 @@ pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
         let names: Vec<_> = vms.iter().map(|vm| vm.name.clone()).collect();
         let checked = check_each(session, &project, &names, Action::Delete { now }).await;
 
-        let losses = &checked.outcome.losses;
-        let question = confirmation_prompt(session, &project, &vms, now, losses).await?;
+        let question = confirmation_prompt(session, &project, &vms, now).await?;
         session.confirm_change(&checked.outcome, Question::Ask(&question)).await?;
         send_to_each(session, &project, names, Action::Delete { now }, Some(checked)).await?;
     } else {
@@ -90,25 +89,15 @@ async fn confirmation_prompt(
     project: &str,
     vms: &[v1::Vm],
     now: bool,
-    losses: &[v1::Loss],
 ) -> Result<String> {
     let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
     let snapshots = snapshot::list(session, project.to_owned(), "-".to_owned(), true).await?;
 
-    // An older node does not report volumes as losses.
-    let volumes =
-        if losses.is_empty() { volume::list_all(session, project).await? } else { Vec::new() };
-
-    let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
-    let volumes = |deleted: bool| -> Vec<String> {
-        let attached = volumes.iter().filter(|it| is_selected(&it.vm));
-        attached.filter(|it| it.delete_with_vm == deleted).map(|it| it.name.clone()).collect()
-    };
-    let lists: [(&str, Vec<String>); 4] = [
+    let snapshots = snapshots.iter().filter(|snapshot| is_selected(&snapshot.vm));
+    let snapshots = snapshots.map(|snapshot| format!("{}/{}", snapshot.vm, snapshot.name));
+    let lists: [(&str, Vec<String>); 2] = [
         ("VMs", vms.iter().map(|vm| format!("{} ({})", vm.name, vm.phase)).collect()),
-        ("Snapshots deleted too", snapshots.map(|it| format!("{}/{}", it.vm, it.name)).collect()),
-        ("Volumes deleted too", volumes(true)),
-        ("Volumes kept", volumes(false)),
+        ("Snapshots deleted too", snapshots.collect()),
     ];
     let lists = lists.iter().filter(|(_, names)| !names.is_empty());
     let mut lines: Vec<String> =

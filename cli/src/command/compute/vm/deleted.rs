@@ -115,7 +115,7 @@ pub(super) async fn purge(session: &Session, Purge { vm, project, .. }: Purge) -
 /// Explains how to undo a deletion, if the cluster has kept any of these VMs.
 pub(super) async fn hint_at_undelete(session: &Session, project: String, vms: &[v1::Vm]) {
     let page = v1::Page { page_size: 1000, ..Default::default() };
-    // An older cluster does not know the call, and keeps no VM.
+    // The deletion has succeeded, so a failure here only costs the hint.
     let mut kept = list(session, project, page).await.unwrap_or_default();
     kept.retain(|row| vms.iter().any(|vm| vm.id == row.id));
     if let Some(text) = undo_text(&kept, vms.len(), session.project()) {

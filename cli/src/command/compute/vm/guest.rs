@@ -6,7 +6,6 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use client::v1;
 use tokio::process::{Child, Command};
-use tonic::Code;
 
 use super::{
     Project,
@@ -84,9 +83,6 @@ impl<'a> Guest<'a> {
                  `packages: [qemu-guest-agent]` in the user data"
             ),
             "NO_GUEST_ACCESS" => refusal.to_string(),
-            _ if refusal.code() == Some(Code::Unimplemented) => {
-                "the node has an older version; upgrade it".to_owned()
-            }
             _ => return Err(error),
         });
         Ok(())

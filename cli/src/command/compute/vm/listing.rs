@@ -83,11 +83,10 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
             vms.reverse();
         }
     }
-    if omit_secrets {
-        // An older node ignores the option.
-        vms.iter_mut().for_each(proto::convert::vm::omit_secrets);
-    } else if vms.iter().any(|vm| !vm.hidden.is_empty() && !vm.user_data_sha256.is_empty()) {
-        // Only a caller who may read user data gets its hash.
+
+    // Only a caller who may read user data gets its hash.
+    let has_hidden_data = |vm: &v1::Vm| !vm.hidden.is_empty() && !vm.user_data_sha256.is_empty();
+    if !omit_secrets && vms.iter().any(has_hidden_data) {
         const HIDDEN: &str = "user data is hidden, since the node cannot write its audit trail; free some space on its data disk";
         // Applying such a manifest would remove the user data.
         anyhow::ensure!(session.output.format != Format::Manifest, HIDDEN);

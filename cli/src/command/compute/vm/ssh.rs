@@ -98,8 +98,8 @@ impl Destination {
         let request =
             v1::CheckGuestAccessRequest { project: vm.project.clone(), vm: vm.id.clone() };
         if let Err(error) = call!(session, GuestsClient, check_guest_access, request).await {
-            let is_unsupported = error.reason() == "NO_GUEST_ACCESS"
-                || matches!(error.code(), Some(Code::Unimplemented | Code::PermissionDenied));
+            let is_unsupported =
+                error.reason() == "NO_GUEST_ACCESS" || error.code() == Some(Code::PermissionDenied);
             return if is_unsupported { Destination::direct(vm) } else { Err(error.into()) };
         }
         let program = std::env::current_exe().context("cannot find this program's file")?;

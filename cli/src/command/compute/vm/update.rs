@@ -4,7 +4,7 @@ use anyhow::{Context, Error, Result, ensure};
 use clap::Args;
 use client::v1::{self, volumes_client::VolumesClient};
 
-use super::{Project, for_each, get, is_attached, look_up, replace_spec, selected_names};
+use super::{Project, for_each, get, is_attached, replace_spec, selected_names};
 use crate::{
     Session, call, change,
     command::compute::volume,
@@ -121,21 +121,7 @@ async fn update(session: &Session, name: &str, options: &Update) -> Result<()> {
         session.add_to_result("removedVolumes", removed);
     }
 
-    if changes_spec && outcome.warnings.is_empty() {
-        warn_of_restart(session, &vm).await?;
-    }
     failure.map_or(Ok(()), Err)
-}
-
-/// Does for a node without warnings what a newer one does by itself.
-async fn warn_of_restart(session: &Session, old: &v1::Vm) -> Result<()> {
-    let new = look_up(session, &old.project, &old.id).await?;
-
-    // If its host is lost, the VM starts elsewhere with the whole change.
-    if new.restart_needed && !old.restart_needed && new.phase != "unknown" {
-        session.hint("part of the change takes effect when the VM is rebooted");
-    }
-    Ok(())
 }
 
 /// Returns a request for each new volume, which the cluster would accept.

@@ -106,7 +106,7 @@ pub(super) async fn delete(session: &Session, options: Delete) -> Result<()> {
 /// Explains how to undo a deletion, if the cluster has kept the volume.
 async fn hint_at_undelete(session: &Session, project: String, id: &str) {
     let page = v1::Page { page_size: 1000, ..Default::default() };
-    // An older cluster does not know the call, and keeps no volume.
+    // The deletion has succeeded, so a failure here only costs the hint.
     let kept = list(session, project, page).await.unwrap_or_default();
     let Some(v1::DeletedVolume { name, project, .. }) = kept.iter().find(|row| row.id == id) else {
         return;

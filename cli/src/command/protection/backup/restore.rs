@@ -223,10 +223,7 @@ fn restored_name(original: &str) -> String {
 /// Explains how to find, mount and remove the volumes of a backup.
 fn instructions(vm: &str, volumes: &[v1::Volume]) -> String {
     let device = |volume: &v1::Volume| {
-        // A node of protocol 6 sends no serial number.
-        let of_id: String = volume.id.chars().filter(|it| *it != '-').take(20).collect();
-        let serial = if volume.serial.is_empty() { &of_id } else { &volume.serial };
-        format!("  {}  /dev/disk/by-id/virtio-{serial}\n", volume.name)
+        format!("  {}  /dev/disk/by-id/virtio-{}\n", volume.name, volume.serial)
     };
     let removal = |volume: &v1::Volume| {
         format!("\n  novacron vm detach {vm} {0} && novacron volume delete {0}", volume.name)
@@ -294,8 +291,8 @@ mod tests {
 
     #[test]
     fn instructions_name_the_device_and_the_removal() {
-        let id = "019b5a4e-7d1c-7b52-9f3a-41d25c1e07aa".to_owned();
-        let volume = v1::Volume { id, name: "old".to_owned(), ..Default::default() };
+        let serial = "019b5a4e7d1c7b529f3a".to_owned();
+        let volume = v1::Volume { serial, name: "old".to_owned(), ..Default::default() };
         let text = instructions("web", &[volume]);
         assert!(text.contains("  old  /dev/disk/by-id/virtio-019b5a4e7d1c7b529f3a\n"), "{text}");
         assert!(text.contains("mount -o ro DEVICE"), "{text}");

@@ -6,7 +6,6 @@ use clap::{
     builder::{NonEmptyStringValueParser, Resettable},
 };
 use client::v1;
-use domain::backup_policy::Rules;
 
 use crate::{
     exit::Exit,
@@ -150,12 +149,6 @@ impl Policy {
             return Err(Exit::Usage(text.to_owned()).into());
         }
         change_selector(&self.labels, &mut old.labels)?;
-        // An age that was not chosen follows the schedule. Older nodes return it as a number.
-        if old.max_age_seconds
-            == Rules::default_max_age_s(old.every_seconds, old.hours.parse().ok())
-        {
-            old.max_age_seconds = 0;
-        }
         Ok(self.apply_to(old))
     }
 

@@ -41,7 +41,7 @@ impl Plan {
 
         self.spec = self.spec_of_configuration(&context.defaults);
         self.spec.nics = choices.iter().filter_map(|it| it.nic.clone()).collect();
-        self.fit_old_hosts();
+        self.fit_hardware_version();
 
         let original = self.spec.clone();
         import.spec.clone().apply_to(&mut self.spec)?;
@@ -62,7 +62,7 @@ impl Plan {
         Ok(())
     }
 
-    /// Leaves out the default values, which a node of an older release may not know.
+    /// Leaves the default values empty, as `vm create` does.
     fn spec_of_configuration(&self, defaults: &v1::VmDefaults) -> v1::VmSpec {
         let spec = &self.foreign.spec;
         let unless =
@@ -87,8 +87,8 @@ impl Plan {
     }
 
     /// Drops the settings that hosts without hardware version 2 lack.
-    fn fit_old_hosts(&mut self) {
-        const REASON: &str = "because a host is not upgraded";
+    fn fit_hardware_version(&mut self) {
+        const REASON: &str = "because a host lacks hardware version 2";
         if self.spec.hardware_version >= 2 {
             return;
         }
