@@ -92,9 +92,7 @@ impl State {
 impl ResourceCommand for MigrationPolicyCommand {
     fn facts(&self) -> Facts {
         match self {
-            MigrationPolicyCommand::Set { labels, .. } => {
-                Facts::ADMIN.grows().needs(label::required_feature(labels.keys()))
-            }
+            MigrationPolicyCommand::Set { .. } => Facts::ADMIN.grows(),
             MigrationPolicyCommand::Delete { .. } => Facts::ADMIN,
         }
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     name::Name,
     reconcile::Effect,
     rejected::{Rejected, Violation},
@@ -167,22 +167,7 @@ pub(crate) fn keep_rebalancing_manual(draft: &mut Draft) {
 
 impl ResourceCommand for SettingCommand {
     fn facts(&self) -> Facts {
-        let (SettingCommand::Set { key, .. } | SettingCommand::Reset { key }) = self;
         Facts::ADMIN
-            .needs_if(matches!(key, Key::HostAwayMs | Key::HostRebootMs), Feature::Absences)
-            .needs_if(*key == Key::PoolOvercommitPercent, Feature::DiskSpace)
-            .needs_if(*key == Key::CpuOvercommitPercent, Feature::CpuOvercommit)
-            .needs_if(*key == Key::FailoverByDefault, Feature::FailoverByDefault)
-            .needs_if(*key == Key::LiveFromClusters, Feature::Remote)
-            .needs_if(*key == Key::WindowsStopGraceMs, Feature::AnyGuest)
-            .needs_if(*key == Key::FarFencingAfterMs, Feature::FarNodes)
-            .needs_if(
-                matches!(key, Key::RentedHostSetupMs | Key::RentedHostIdleMs),
-                Feature::RentedHosts,
-            )
-            .needs_if(*key == Key::HostWakeMs, Feature::SleepingHosts)
-            .needs_if(*key == Key::NetworkEncryption, Feature::Networks)
-            .needs_if(matches!(key, Key::Rebalance | Key::ConsolidatePercent), Feature::Advice)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     envelope::Command,
     event::RowKey,
     rejected::{Reason, Rejected},
@@ -30,7 +30,7 @@ impl Conditional {
 
 impl ResourceCommand for Conditional {
     fn facts(&self) -> Facts {
-        self.command().facts().needs(Feature::Conditions)
+        self.command().facts()
     }
 
     fn scope(&self, state: &State) -> CommandScope {

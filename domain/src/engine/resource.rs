@@ -43,7 +43,7 @@ pub trait Registered: Resource {
 
 /// The commands of one resource. Its command enum implements this.
 pub(crate) trait ResourceCommand {
-    /// Returns the access that the command needs, whether it adds data, and its oldest protocol.
+    /// Returns the access that the command needs, and whether it adds data.
     fn facts(&self) -> Facts;
     /// Returns the command's target, for authors who have a role in one project only. They may not touch the cluster.
     fn scope(&self, _: &State) -> CommandScope {
@@ -137,11 +137,11 @@ macro_rules! resources {
 }
 
 macro_rules! commands {
-    ($($variant:ident($command:ty) since $protocol:literal writes [$($row:ty),*],)+) => {
+    ($($variant:ident($command:ty)  writes [$($row:ty),*],)+) => {
         /// A request to change the state, with a variant for each resource. Nothing else changes the state.
         ///
-        /// [`Command::protocol`] covers every variant and field that an older release lacks. A node stops at a command
-        /// that it does not know, and never skips it.
+        /// A node stops at a command that it does not know, and never skips it. So during an upgrade, no node proposes a
+        /// variant or field that the previous release lacks.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(deny_unknown_fields)]
         #[allow(missing_docs, reason = "the commands' types are documented")]
@@ -149,7 +149,7 @@ macro_rules! commands {
 
         impl Command {
             pub(crate) fn facts(&self) -> Facts {
-                match self { $(Command::$variant(command) => command.facts().since($protocol),)+ }
+                match self { $(Command::$variant(command) => command.facts(),)+ }
             }
 
             pub(crate) fn scope(&self, state: &State) -> CommandScope {
@@ -231,99 +231,99 @@ resources! {
     pool_definitions: PoolDefinition(pool::PoolDefinition) = 56,
 }
 
-// `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
+// A handler changes other rows through an `Effect`.
 commands! {
     // Creating the cluster writes the first rows.
-    Cluster(cluster::ClusterCommand) since 4 writes [
+    Cluster(cluster::ClusterCommand) writes [
         project::Project, node::Node, credential::Credential, token::JoinToken, alert::Rule, territory::Territory
     ],
-    Node(node::NodeCommand) since 4 writes [node::Node],
-    Token(token::TokenCommand) since 4 writes [token::JoinToken],
-    Credential(credential::CredentialCommand) since 4 writes [credential::Credential],
-    Session(session::SessionCommand) since 5 writes [session::Session],
-    Issuer(issuer::IssuerCommand) since 5 writes [issuer::Issuer],
-    Member(member::MemberCommand) since 5 writes [member::Member],
-    Setting(setting::SettingCommand) since 4 writes [setting::Setting],
-    MigrationPolicy(migration_policy::MigrationPolicyCommand) since 4 writes [migration_policy::MigrationPolicy],
-    Project(project::ProjectCommand) since 4 writes [project::Project],
-    DataKey(data_key::DataKeyCommand) since 5 writes [data_key::DataKey],
-    Provider(provider::ProviderCommand) since 5 writes [provider::Provider, region::Region, provider::Currency],
-    Host(host::HostCommand) since 4 writes [host::Host],
-    Image(image::ImageCommand) since 4 writes [image::Image],
+    Node(node::NodeCommand) writes [node::Node],
+    Token(token::TokenCommand) writes [token::JoinToken],
+    Credential(credential::CredentialCommand) writes [credential::Credential],
+    Session(session::SessionCommand) writes [session::Session],
+    Issuer(issuer::IssuerCommand) writes [issuer::Issuer],
+    Member(member::MemberCommand) writes [member::Member],
+    Setting(setting::SettingCommand) writes [setting::Setting],
+    MigrationPolicy(migration_policy::MigrationPolicyCommand) writes [migration_policy::MigrationPolicy],
+    Project(project::ProjectCommand) writes [project::Project],
+    DataKey(data_key::DataKeyCommand) writes [data_key::DataKey],
+    Provider(provider::ProviderCommand) writes [provider::Provider, region::Region, provider::Currency],
+    Host(host::HostCommand) writes [host::Host],
+    Image(image::ImageCommand) writes [image::Image],
     // A rebuild keeps the old disks in a snapshot. A NIC can need a new prefix at once, or `nat` itself. An
     // empty root disk needs its image. A move to another project takes the volumes along.
-    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network, image::Image, volume::Volume],
-    Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
-    Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot, volume::Volume],
-    Instance(instance::InstanceCommand) since 4 writes [instance::Instance],
-    Operation(operation::OperationCommand) since 4 writes [operation::Operation],
-    Lock(lock::LockCommand) since 4 writes [lock::Lock],
-    Alert(alert::AlertCommand) since 4 writes [alert::Rule, alert::Alert, alert::Silence],
-    Canary(canary::CanaryCommand) since 4 writes [],
-    Cost(cost::CostCommand) since 6 writes [cost::HostPrice, cost::PowerPrice, cost::Bill],
-    Territory(territory::TerritoryCommand) since 6 writes [territory::Territory],
-    Location(location::LocationCommand) since 6 writes [location::Location],
-    BackupStore(backup_store::StoreCommand) since 6 writes [backup_store::BackupStore],
-    BackupPolicy(backup_policy::BackupPolicyCommand) since 6 writes [backup_policy::BackupPolicy],
+    Vm(vm::VmCommand) writes [vm::Vm, snapshot::Snapshot, network::Network, image::Image, volume::Volume],
+    Volume(volume::VolumeCommand) writes [volume::Volume],
+    Snapshot(snapshot::SnapshotCommand) writes [snapshot::Snapshot, volume::Volume],
+    Instance(instance::InstanceCommand) writes [instance::Instance],
+    Operation(operation::OperationCommand) writes [operation::Operation],
+    Lock(lock::LockCommand) writes [lock::Lock],
+    Alert(alert::AlertCommand) writes [alert::Rule, alert::Alert, alert::Silence],
+    Canary(canary::CanaryCommand) writes [],
+    Cost(cost::CostCommand) writes [cost::HostPrice, cost::PowerPrice, cost::Bill],
+    Territory(territory::TerritoryCommand) writes [territory::Territory],
+    Location(location::LocationCommand) writes [location::Location],
+    BackupStore(backup_store::StoreCommand) writes [backup_store::BackupStore],
+    BackupPolicy(backup_policy::BackupPolicyCommand) writes [backup_policy::BackupPolicy],
     // A backup owns its snapshot. One of another cluster puts its store on hold.
-    Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot, backup_store::BackupStore],
+    Backup(backup::BackupCommand) writes [backup::Backup, snapshot::Snapshot, backup_store::BackupStore],
     // A restore has no rows of its own. It creates the rows in the backup, and admission can refuse each.
-    Restore(restore::RestoreCommand) since 6 writes [
+    Restore(restore::RestoreCommand) writes [
         vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup, network::Network
     ],
     // An undelete admits each row that the deleted VM has kept.
-    DeletedVm(deleted_vm::DeletedVmCommand) since 6 writes [
+    DeletedVm(deleted_vm::DeletedVmCommand) writes [
         deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network,
         network::Address, image::Image
     ],
     // A conversion gives addresses to VMs, and can be refused for each.
-    Network(network::NetworkCommand) since 6 writes [network::Network, vm::Vm, project::Project],
+    Network(network::NetworkCommand) writes [network::Network, vm::Vm, project::Project],
     // A claim belongs to the guest that made it.
-    Link(network::LinkCommand) since 6 writes [network::HostLink, instance::Instance],
-    Firewall(network::FirewallCommand) since 6 writes [network::Firewall],
-    AddressPool(network::AddressPoolCommand) since 6 writes [network::AddressPool],
-    Address(network::AddressCommand) since 6 writes [network::Address],
+    Link(network::LinkCommand) writes [network::HostLink, instance::Instance],
+    Firewall(network::FirewallCommand) writes [network::Firewall],
+    AddressPool(network::AddressPoolCommand) writes [network::AddressPool],
+    Address(network::AddressCommand) writes [network::Address],
     // A step creates members until admission refuses one.
-    VmGroup(vm_group::VmGroupCommand) since 6 writes [vm_group::VmGroup, vm::Vm, network::Network],
-    VmSchedule(schedule::VmScheduleCommand) since 6 writes [vm::Vm],
+    VmGroup(vm_group::VmGroupCommand) writes [vm_group::VmGroup, vm::Vm, network::Network],
+    VmSchedule(schedule::VmScheduleCommand) writes [vm::Vm],
     // A rescue ends in a snapshot.
-    Replica(replica::ReplicaCommand) since 6 writes [replica::Replica, snapshot::Snapshot],
-    Advice(advice::AdviceCommand) since 6 writes [
+    Replica(replica::ReplicaCommand) writes [replica::Replica, snapshot::Snapshot],
+    Advice(advice::AdviceCommand) writes [
         advice::Advice, advice::AdvicePlan, advice::VmNeeds, advice::CpuUse, advice::Saving
     ],
-    Commitment(advice::CommitmentCommand) since 6 writes [advice::Commitment],
+    Commitment(advice::CommitmentCommand) writes [advice::Commitment],
     // As in a restore, admission can refuse each row that arrives.
-    Remote(remote::RemoteCommand) since 6 writes [
+    Remote(remote::RemoteCommand) writes [
         vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, network::Network
     ],
     // A failover activates all copies in one entry, and a rehearsal gives them private networks.
-    Standby(standby::StandbyCommand) since 6 writes [
+    Standby(standby::StandbyCommand) writes [
         standby::Standby, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
     ],
-    CloudMigration(cloud_migration::CloudCommand) since 6 writes [cloud_migration::CloudMigration, vm::Vm],
-    Conditional(conditional::Conditional) since 7 writes [],
-    Audit(audit::AuditCommand) since 7 writes [],
-    Rotation(authority::RotationCommand) since 7 writes [authority::Rotation, operation::Operation, data_key::DataKey],
-    Maintenance(maintenance::MaintenanceCommand) since 7 writes [
+    CloudMigration(cloud_migration::CloudCommand) writes [cloud_migration::CloudMigration, vm::Vm],
+    Conditional(conditional::Conditional) writes [],
+    Audit(audit::AuditCommand) writes [],
+    Rotation(authority::RotationCommand) writes [authority::Rotation, operation::Operation, data_key::DataKey],
+    Maintenance(maintenance::MaintenanceCommand) writes [
         maintenance::Maintenance, operation::Operation, node::Node
     ],
-    Shutdown(shutdown::ShutdownCommand) since 7 writes [shutdown::Shutdown, operation::Operation],
+    Shutdown(shutdown::ShutdownCommand) writes [shutdown::Shutdown, operation::Operation],
     // Disks that hosts have found change their owners, or get new ones, which admission can refuse.
-    Orphan(orphan::OrphanCommand) since 8 writes [
+    Orphan(orphan::OrphanCommand) writes [
         host::Host, vm::Vm, volume::Volume, snapshot::Snapshot, image::Image, network::Network,
         deleted_vm::DeletedVm
     ],
     // A rented host consists of these rows, and admission can refuse each.
-    RentedHost(rented_host::RentedHostCommand) since 8 writes [
+    RentedHost(rented_host::RentedHostCommand) writes [
         rented_host::RentedHost, project::Project, vm::Vm, token::JoinToken, node::Node, host::Host
     ],
     // A recovery confirms hosts and providers, and rents hosts. Each can be refused.
-    Recovery(recovery::RecoveryCommand) since 8 writes [
+    Recovery(recovery::RecoveryCommand) writes [
         recovery::Recovery, host::Host, provider::Provider, rented_host::RentedHost, project::Project, vm::Vm,
         token::JoinToken
     ],
-    Receiver(receiver::ReceiverCommand) since 8 writes [receiver::Receiver],
-    Pool(pool::PoolCommand) since 8 writes [pool::PoolDefinition],
+    Receiver(receiver::ReceiverCommand) writes [receiver::Receiver],
+    Pool(pool::PoolCommand) writes [pool::PoolDefinition],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a
@@ -347,12 +347,5 @@ impl Command {
     #[must_use]
     pub fn access(&self) -> Access {
         self.facts().access
-    }
-
-    /// The oldest protocol that knows the command and each of its fields. It is not proposed before that protocol is in
-    /// force, since a node with an older program would stop at it.
-    #[must_use]
-    pub fn protocol(&self) -> u32 {
-        self.facts().protocol
     }
 }

@@ -142,14 +142,7 @@ pub enum AuditCommand {
 
 impl ResourceCommand for AuditCommand {
     fn facts(&self) -> Facts {
-        let is_of_branch = matches!(
-            self,
-            AuditCommand::Advance(
-                Mark::Exported(_, Chain::BranchChanges(_) | Chain::BranchAccess(..)),
-                _
-            )
-        );
-        Facts::NODE.needs_if(is_of_branch, Feature::AuditDetails)
+        Facts::NODE
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

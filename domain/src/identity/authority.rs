@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     credential::Credential,
     data_key::DataKey,
     hooks,
@@ -150,13 +150,10 @@ impl Rotation {
 
 impl ResourceCommand for RotationCommand {
     fn facts(&self) -> Facts {
-        // None is marked with `grows`: a stolen key must be replaceable while a disk is full.
         match self {
-            RotationCommand::Begin { compromised, replaces_initial, .. } => {
-                Facts::ADMIN.needs_if(*compromised || *replaces_initial, Feature::Thefts)
-            }
+            // None is marked with `grows`: a stolen key must be replaceable while a disk is full.
+            RotationCommand::Begin { .. } | RotationCommand::KeyShown(_) => Facts::ADMIN,
             RotationCommand::Confirm(_) => Facts::VIEWER,
-            RotationCommand::KeyShown(_) => Facts::ADMIN.needs(Feature::Thefts),
             RotationCommand::Publish(_)
             | RotationCommand::Reached(..)
             | RotationCommand::Rewrap { .. } => Facts::NODE,

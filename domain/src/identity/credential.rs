@@ -19,7 +19,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     id::{CredentialId, Digest, NodeId},
     limit,
     name::Name,
@@ -159,21 +159,15 @@ impl Resource for Credential {
 impl ResourceCommand for CredentialCommand {
     fn facts(&self) -> Facts {
         match self {
-            CredentialCommand::Create { scope, only, is_invitation, .. } => Facts::ADMIN
-                .grows()
-                .needs_if(*is_invitation, Feature::Invitations)
-                .needs_if(*scope != Scope::Cluster, Feature::Tenants)
-                .needs_if(only.is_some(), Feature::VmGroups)
-                .needs_if(matches!(only, Some(Only::Vms(_))), Feature::Grants),
+            CredentialCommand::Create { .. } => Facts::ADMIN.grows(),
             CredentialCommand::Revoke { .. } => Facts::ADMIN,
             // Not marked with `grows`, which would refuse them while a disk is full: users must sign in to see what
             // fills it.
-            CredentialCommand::SignIn(_) | CredentialCommand::Emergency(_) => {
-                Facts::NODE.needs(Feature::SignIn)
+            CredentialCommand::SignIn(_) | CredentialCommand::Emergency(_) => Facts::NODE,
+            CredentialCommand::SignOut { .. } => Facts::VIEWER,
+            CredentialCommand::ForNode(_) | CredentialCommand::AcceptInvitation { .. } => {
+                Facts::NODE
             }
-            CredentialCommand::SignOut { .. } => Facts::VIEWER.needs(Feature::SignIn),
-            CredentialCommand::ForNode(_) => Facts::NODE.needs(Feature::NodeCredentials),
-            CredentialCommand::AcceptInvitation { .. } => Facts::NODE.needs(Feature::Invitations),
         }
     }
 

@@ -216,15 +216,8 @@ fn without_secret(change: &Change) -> Option<Change> {
 
 impl ResourceCommand for DataKeyCommand {
     fn facts(&self) -> Facts {
-        let resealed = match self {
-            DataKeyCommand::Create { resealed, .. } => resealed.as_ref(),
-            DataKeyCommand::Wrap { .. } => None,
-        };
         // Not marked with `grows`: a stolen key must be replaceable while a disk is full.
         Facts::ADMIN
-            .needs_if(resealed.is_some_and(|it| !it.stores.is_empty()), Feature::Backups)
-            .needs_if(resealed.is_some_and(|it| it.disk_secret.is_some()), Feature::Encryption)
-            .needs_if(resealed.is_some_and(|it| !it.receivers.is_empty()), Feature::Receivers)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     grant::Grant,
     issuer,
     limit::{self, EXTERNAL_NAME_BYTES_MAX},
@@ -106,9 +106,7 @@ impl Resource for Member {
 impl ResourceCommand for MemberCommand {
     fn facts(&self) -> Facts {
         match self {
-            MemberCommand::Set { grant, .. } => {
-                Facts::ADMIN.grows().needs_if(grant.is_some(), Feature::Grants)
-            }
+            MemberCommand::Set { .. } => Facts::ADMIN.grows(),
             MemberCommand::Remove { .. } => Facts::ADMIN,
         }
     }

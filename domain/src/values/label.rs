@@ -88,10 +88,5 @@ pub fn flag<'a>(state: &State, labels: &'a Labels, key: &str) -> Option<&'a str>
     (!is_no || !state.has(Feature::FlagLabels)).then_some(value)
 }
 
-/// The protocol feature that these keys need, if one of them is not a valid [`Name`].
-pub fn required_feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
-    keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
-}
-
 /// The label of the VMs that the provider for Terraform manages, with its value.
 pub const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");

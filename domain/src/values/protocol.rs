@@ -16,10 +16,7 @@
 //!
 //! Code that opens data of protocol 4 is never deleted: logs, snapshots and backups of every release must open.
 
-use crate::{
-    State,
-    rejected::{Reason, Rejected},
-};
+use crate::State;
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
 /// proposed. A released protocol must not change.
@@ -370,21 +367,5 @@ impl State {
     #[must_use]
     pub const fn has(&self, feature: Feature) -> bool {
         self.protocol_version >= feature.protocol()
-    }
-
-    /// Checks that the protocol in force is at least `needed`.
-    ///
-    /// # Errors
-    /// [`Reason::UpgradeFirst`] if it is older.
-    pub fn ensure_protocol(&self, needed: u32) -> Result<(), Rejected> {
-        let current = self.protocol_version;
-        if needed <= current {
-            return Ok(());
-        }
-        let message = format!(
-            "this needs protocol {needed}, but the cluster uses {current} until every node runs this version; upgrade the \
-             others first"
-        );
-        Err(Rejected::new(Reason::UpgradeFirst, message))
     }
 }

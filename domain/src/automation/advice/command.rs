@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Advice, AdviceId, Bounds, HostGoal, Needs, Proposal, decide, needs, plan, policy};
+use super::{Advice, AdviceId, Bounds, Needs, Proposal, decide, needs, plan, policy};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::{OperationId, VmId},
     name::Name,
     rejected::Rejected,
@@ -111,11 +111,8 @@ impl ResourceCommand for AdviceCommand {
             | AdviceCommand::Store { .. }
             | AdviceCommand::Planned { .. }
             | AdviceCommand::Begin { .. }
-            | AdviceCommand::ReportShortage { .. } => Facts::NODE,
-            AdviceCommand::Relieve { proposal, .. } => {
-                let adds_host = proposal.change.goal() == Some(HostGoal::AddHost);
-                Facts::NODE.needs_if(adds_host, Feature::Balancing)
-            }
+            | AdviceCommand::ReportShortage { .. }
+            | AdviceCommand::Relieve { .. } => Facts::NODE,
         }
     }
 

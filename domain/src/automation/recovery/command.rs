@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Recovery, Step, hosts, names, rehearsal, steps};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     health_check::HealthCheck,
     host::{self, HostCommand},
     id::{Digest, OperationId, ProviderId, TokenId, VmId},
@@ -146,12 +146,11 @@ pub enum RecoveryCommand {
 
 impl ResourceCommand for RecoveryCommand {
     fn facts(&self) -> Facts {
-        let facts = match self {
+        match self {
             RecoveryCommand::Begin(_) => Facts::ADMIN.grows(),
             RecoveryCommand::Cancel { .. } => Facts::ADMIN,
             RecoveryCommand::Checked { .. } => Facts::NODE,
-        };
-        facts.needs(Feature::Recoveries)
+        }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

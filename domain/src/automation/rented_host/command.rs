@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{rent, steps};
 use crate::{
-    Draft, Feature, Fence, Revision,
+    Draft, Fence, Revision,
     id::{Digest, OperationId, ProviderId, TokenId, VmId},
     name::Name,
     node::Far,
@@ -106,15 +106,14 @@ pub enum RentedHostCommand {
 
 impl ResourceCommand for RentedHostCommand {
     fn facts(&self) -> Facts {
-        let facts = match self {
+        match self {
             RentedHostCommand::Rent(_) => Facts::ADMIN.grows(),
             RentedHostCommand::Return { .. } | RentedHostCommand::Keep { .. } => Facts::ADMIN,
             RentedHostCommand::Advance { .. }
             | RentedHostCommand::PowerOff { .. }
             | RentedHostCommand::SetupFailed { .. }
             | RentedHostCommand::Inspected { .. } => Facts::NODE,
-        };
-        facts.needs(Feature::RentedHosts)
+        }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HealthReport, ManualCount, Rules, decide, health, scale};
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     id::{OperationId, VmGroupId, VmId},
     name::Name,
     rejected::Rejected,
@@ -113,15 +113,11 @@ pub struct Scale {
 impl ResourceCommand for VmGroupCommand {
     fn facts(&self) -> Facts {
         match self {
-            VmGroupCommand::Create { template, .. } => {
-                template.add_required_features(Facts::OPERATOR.grows())
+            VmGroupCommand::Create { .. } | VmGroupCommand::Update { template: Some(_), .. } => {
+                Facts::OPERATOR.grows()
             }
-            VmGroupCommand::Update { template, rollout, .. } => {
-                let facts =
-                    Facts::OPERATOR.needs_if(*rollout != Rollout::IfChanged, Feature::Rollouts);
-                template.as_ref().map_or(facts, |it| it.add_required_features(facts.grows()))
-            }
-            VmGroupCommand::SetCount { .. }
+            VmGroupCommand::Update { template: None, .. }
+            | VmGroupCommand::SetCount { .. }
             | VmGroupCommand::SetPaused { .. }
             | VmGroupCommand::Protect { .. }
             | VmGroupCommand::Delete { .. } => Facts::OPERATOR,

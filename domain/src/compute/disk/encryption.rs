@@ -4,7 +4,7 @@ use newtype_uuid::GenericUuid;
 
 use super::{Copies, DiskOwner};
 use crate::{
-    Feature, State, hooks,
+    State, hooks,
     id::DiskKeyId,
     name::Name,
     rejected::{Rejected, Violation},
@@ -64,7 +64,6 @@ impl State {
         encrypt: bool,
     ) -> Result<(), Rejected> {
         let message = if encrypt {
-            self.ensure_protocol(Feature::Encryption.protocol())?;
             let message = "needs a data key, which the cluster lacks; ask an admin to run `novacron secret init`";
             (!hooks::can_encrypt(self)).then(|| message.to_owned())
         } else {

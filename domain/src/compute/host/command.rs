@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, Capacity, DiskUsage, Fencing, PowerCommand, Schedule, decide};
 use crate::{
-    Draft, Feature, Fence,
+    Draft, Fence,
     device::Stock,
     id::{BootId, HostId, OperationId, PoolId, VmId},
     label::{self, LabelKey},
@@ -178,66 +178,22 @@ impl ResourceCommand for HostCommand {
             | HostCommand::Renew(_)
             | HostCommand::Pools { .. }
             | HostCommand::Fencing { .. }
-            | HostCommand::PoweredOff { .. } => Facts::NODE,
-            HostCommand::Away { .. } => Facts::NODE.needs(Feature::Absences),
-            HostCommand::Space { space, .. } => Facts::NODE
-                .needs(Feature::DiskSpace)
-                .needs_if(!space.states.is_empty(), Feature::PoolStates),
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::Hotplug)
-                    || named.contains(&Capability::SavedMemory) =>
-            {
-                Facts::NODE.needs(Feature::Hotplug)
-            }
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::ListDisks) =>
-            {
-                Facts::NODE.needs(Feature::Orphans)
-            }
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::RateLimits) =>
-            {
-                Facts::NODE.needs(Feature::RateLimits)
-            }
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::ReplicaVolumes) =>
-            {
-                Facts::NODE.needs(Feature::ReplicaVolumes)
-            }
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::Encryption) =>
-            {
-                Facts::NODE.needs(Feature::Encryption)
-            }
-            HostCommand::Capabilities { lacks: named, .. }
-            | HostCommand::OptIns { has: named, .. }
-                if named.contains(&Capability::Hardware) =>
-            {
-                Facts::NODE.needs(Feature::AnyGuest)
-            }
-            HostCommand::Devices { .. } => Facts::NODE.needs(Feature::AnyGuest),
-            HostCommand::Capabilities { lacks, .. } if lacks.iter().any(|it| it.is_opt_in()) => {
-                Facts::NODE.needs(Feature::Backups)
-            }
-            HostCommand::OptIns { .. } => Facts::NODE.needs(Feature::Backups),
-            HostCommand::Cpus { cpus, .. } => Facts::NODE.needs(cpus.required_feature()),
-            HostCommand::Capabilities { .. } => Facts::NODE.needs(Feature::Capabilities),
-            HostCommand::Power(_, command) => command.facts(),
-            HostCommand::Bridges { .. } => Facts::NODE.needs(Feature::Bridges),
-            HostCommand::Describe { .. } => Facts::ADMIN.needs(Feature::Descriptions),
-            HostCommand::ZoneCountries(_) => Facts::NODE.needs(Feature::PlaceRules),
-            HostCommand::Label { labels, .. } => {
-                Facts::ADMIN.needs(label::required_feature(labels.keys()))
-            }
-            HostCommand::Schedule { .. }
+            | HostCommand::PoweredOff { .. }
+            | HostCommand::Away { .. }
+            | HostCommand::Space { .. }
+            | HostCommand::Capabilities { .. }
+            | HostCommand::OptIns { .. }
+            | HostCommand::Devices { .. }
+            | HostCommand::Cpus { .. }
+            | HostCommand::Bridges { .. }
+            | HostCommand::ZoneCountries(_) => Facts::NODE,
+            HostCommand::Describe { .. }
+            | HostCommand::Label { .. }
+            | HostCommand::Schedule { .. }
             | HostCommand::Restore { .. }
             | HostCommand::ConfirmDead { .. }
             | HostCommand::Remove { .. } => Facts::ADMIN,
+            HostCommand::Power(_, command) => command.facts(),
         }
     }
 

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{File, FileKind, Image, decide};
+use super::{File, Image, decide};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::{ImageId, NodeId},
     name::Name,
     rejected::Rejected,
@@ -67,16 +67,9 @@ pub enum ImageCommand {
 impl ResourceCommand for ImageCommand {
     fn facts(&self) -> Facts {
         match self {
-            ImageCommand::Create { disk_mib, project, files, os, .. } => Facts::OPERATOR
-                .grows()
-                .needs_if(files.iter().any(|file| file.kind == FileKind::Iso), Feature::AnyGuest)
-                .needs_if(*os != Os::Linux, Feature::AnyGuest)
-                .needs_if(*disk_mib > 0, Feature::ImageSizes)
-                .needs_if(project.is_some(), Feature::Tenants),
-            ImageCommand::Delete { .. } => Facts::OPERATOR,
-            ImageCommand::Retire { .. } => Facts::OPERATOR.needs(Feature::RetiredImages),
-            ImageCommand::Held { .. } => Facts::NODE,
-            ImageCommand::Measured { .. } => Facts::NODE.needs(Feature::ImageSizes),
+            ImageCommand::Create { .. } => Facts::OPERATOR.grows(),
+            ImageCommand::Delete { .. } | ImageCommand::Retire { .. } => Facts::OPERATOR,
+            ImageCommand::Held { .. } | ImageCommand::Measured { .. } => Facts::NODE,
         }
     }
 

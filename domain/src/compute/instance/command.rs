@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AddressReport, PlacementProposal, Report, StrayReport, decide};
 use crate::{
-    Draft, Feature,
+    Draft,
     id::{OperationId, VmId},
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
@@ -35,24 +35,14 @@ pub enum InstanceCommand {
 
 impl ResourceCommand for InstanceCommand {
     fn facts(&self) -> Facts {
-        let with_report = |facts: Facts, report: &Report| {
-            let is_refused = report.failure.as_ref().is_some_and(|failure| failure.refused);
-            facts
-                .needs_if(report.changes > 0, Feature::DiskChanges)
-                .needs_if(report.preempted.is_some() || is_refused, Feature::Renting)
-                .needs_if(report.machine.is_some(), Feature::MachineRecords)
-                .needs_if(report.shortage.is_some() || report.unobserved, Feature::Shortages)
-                .needs_if(report.awaited.is_some(), Feature::Waits)
-                .needs_if(!report.rate_limit_failure.is_keep(), Feature::RateLimits)
-        };
         match self {
             InstanceCommand::Place(_)
             | InstanceCommand::Reserve(_)
             | InstanceCommand::Evacuate(_)
-            | InstanceCommand::FailOver(_) => Facts::NODE,
-            InstanceCommand::Report(rows) => rows.iter().fold(Facts::NODE, with_report),
-            InstanceCommand::Addresses(_) => Facts::NODE.needs(Feature::GuestAddresses),
-            InstanceCommand::ClaimStrays(_) => Facts::NODE.needs(Feature::Strays),
+            | InstanceCommand::FailOver(_)
+            | InstanceCommand::Report(_)
+            | InstanceCommand::Addresses(_)
+            | InstanceCommand::ClaimStrays(_) => Facts::NODE,
         }
     }
 

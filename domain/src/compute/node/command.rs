@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Far, NodeProblem, ReportedCondition, decide};
 use crate::{
-    Draft, Feature,
+    Draft,
     id::{Digest, NodeId, StoreId},
     name::Name,
     rejected::Rejected,
@@ -88,15 +88,9 @@ pub struct HealthReport {
 impl ResourceCommand for NodeCommand {
     fn facts(&self) -> Facts {
         match self {
-            NodeCommand::Report(health) => Facts::NODE
-                .needs_if(!health.refused_hosts.is_empty(), Feature::RefusedHosts)
-                .needs_if(!health.problems.is_empty(), Feature::NodeProblems),
-            NodeCommand::Join(join) => {
-                Facts::TOKEN.grows().needs_if(join.far.is_some(), Feature::FarNodes)
-            }
-            NodeCommand::SetFar { .. } => Facts::ADMIN.needs(Feature::FarNodes),
-            NodeCommand::ReachedStores(_) => Facts::NODE.needs(Feature::FarNodes),
-            NodeCommand::Remove { .. } => Facts::ADMIN,
+            NodeCommand::Join(_) => Facts::TOKEN.grows(),
+            NodeCommand::Report(_) | NodeCommand::ReachedStores(_) => Facts::NODE,
+            NodeCommand::SetFar { .. } | NodeCommand::Remove { .. } => Facts::ADMIN,
         }
     }
 

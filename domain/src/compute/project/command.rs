@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Offers, Quota, decide};
 use crate::{
-    Draft, Feature, Revision,
+    Draft, Revision,
     advice::AdvicePolicy,
     device::Counts,
     label::LabelKey,
@@ -12,7 +12,7 @@ use crate::{
     patch::Patch,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    vm::{BridgeName, DiskLimits},
+    vm::DiskLimits,
 };
 
 /// A command about a project.
@@ -70,33 +70,7 @@ impl ResourceCommand for ProjectCommand {
     fn facts(&self) -> Facts {
         match self {
             ProjectCommand::Create { .. } => Facts::ADMIN.grows(),
-            ProjectCommand::Update {
-                quota,
-                offers,
-                budget_micros,
-                cost_label,
-                description,
-                advice,
-                requires_encryption,
-                device_quota,
-                disk_limits,
-                ..
-            } => {
-                let mut bridges = offers.iter().flat_map(|offers| &offers.bridges);
-                Facts::ADMIN
-                    .needs(Feature::Tenants)
-                    .needs_if(!budget_micros.is_keep() || !cost_label.is_keep(), Feature::Costs)
-                    .needs_if(description.is_some(), Feature::Descriptions)
-                    .needs_if(advice.is_some(), Feature::Advice)
-                    .needs_if(requires_encryption.is_some(), Feature::Encryption)
-                    .needs_if(!device_quota.is_empty(), Feature::AnyGuest)
-                    .needs_if(disk_limits.is_some(), Feature::RateLimits)
-                    .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
-                    .needs_if(offers.iter().any(|it| !it.regions.is_empty()), Feature::PeerRights)
-                    .needs_if(offers.iter().any(|it| it.ports.is_some()), Feature::MoreShares)
-                    .needs_if(quota.is_some_and(|it| it.snapshots.is_some()), Feature::MoreShares)
-            }
-            ProjectCommand::Delete { .. } => Facts::ADMIN,
+            ProjectCommand::Update { .. } | ProjectCommand::Delete { .. } => Facts::ADMIN,
         }
     }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Extra, Tariff, decide};
 use crate::{
-    Draft, Feature, Revision,
+    Draft, Revision,
     id::{HostId, ImageId, ProviderId},
     name::Name,
     patch::Patch,
@@ -200,30 +200,20 @@ pub enum ProviderCommand {
 impl ResourceCommand for ProviderCommand {
     fn facts(&self) -> Facts {
         match self {
-            ProviderCommand::Create { options, .. } => {
-                Facts::ADMIN.grows().needs_if(!options.is_empty(), Feature::ProviderOptions)
-            }
-            ProviderCommand::MapImage { .. } | ProviderCommand::SetPrice { .. } => {
-                Facts::ADMIN.grows()
-            }
-            ProviderCommand::Update { budget_micros, options, regions, .. } => Facts::ADMIN
-                .needs_if(regions.is_some(), Feature::RegionChanges)
-                .needs_if(!budget_micros.is_keep(), Feature::Costs)
-                .needs_if(options.is_some(), Feature::ProviderOptions),
-            ProviderCommand::SetExtraPrice { .. } => Facts::ADMIN.needs(Feature::Costs),
-            ProviderCommand::TrustHosts { .. } => Facts::ADMIN.needs(Feature::RentedHosts),
-            ProviderCommand::OffersDoubted { .. } => Facts::NODE.needs(Feature::Costs),
-            ProviderCommand::AdjustPrices { .. }
+            ProviderCommand::Create { .. }
+            | ProviderCommand::MapImage { .. }
+            | ProviderCommand::SetPrice { .. } => Facts::ADMIN.grows(),
+            ProviderCommand::Update { .. }
+            | ProviderCommand::SetExtraPrice { .. }
+            | ProviderCommand::TrustHosts { .. }
+            | ProviderCommand::AdjustPrices { .. }
             | ProviderCommand::SetCurrency { .. }
-            | ProviderCommand::Confirm { .. } => Facts::ADMIN,
-            ProviderCommand::Delete { abandon, .. } => {
-                Facts::ADMIN.needs_if(*abandon, Feature::CheckedProviderDeletion)
-            }
-            ProviderCommand::Offers { offers, tariff, .. } => Facts::NODE
-                .needs_if(offers.iter().any(|it| it.disk_mib > 0), Feature::OfferDisks)
-                .needs_if(*tariff != Tariff::default(), Feature::Costs),
-            ProviderCommand::OffersFailed { .. } => Facts::NODE.needs(Feature::OfferFailures),
-            ProviderCommand::Refused { .. } => Facts::NODE,
+            | ProviderCommand::Confirm { .. }
+            | ProviderCommand::Delete { .. } => Facts::ADMIN,
+            ProviderCommand::Offers { .. }
+            | ProviderCommand::OffersDoubted { .. }
+            | ProviderCommand::OffersFailed { .. }
+            | ProviderCommand::Refused { .. } => Facts::NODE,
         }
     }
 

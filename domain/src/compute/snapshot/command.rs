@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{SnapshotKey, decide};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::{OperationId, VmId, VolumeId},
     name::Name,
     rejected::Rejected,
@@ -92,16 +92,15 @@ pub enum SnapshotCommand {
 impl ResourceCommand for SnapshotCommand {
     fn facts(&self) -> Facts {
         match self {
-            SnapshotCommand::Create { .. } => Facts::OPERATOR.grows(),
-            SnapshotCommand::Delete { .. } | SnapshotCommand::RollBack { .. } => Facts::OPERATOR,
-            SnapshotCommand::CreateByPolicy { .. } => Facts::NODE.grows().needs(Feature::Backups),
-            SnapshotCommand::Expire(_) => Facts::NODE.needs(Feature::Backups),
-            SnapshotCommand::CreateWithMemory { .. } | SnapshotCommand::Suspend { .. } => {
-                Facts::OPERATOR.grows().needs(Feature::SavedMemory)
-            }
-            SnapshotCommand::RollBackDisks { .. } | SnapshotCommand::DiscardMemory { .. } => {
-                Facts::OPERATOR.needs(Feature::SavedMemory)
-            }
+            SnapshotCommand::Create { .. }
+            | SnapshotCommand::CreateWithMemory { .. }
+            | SnapshotCommand::Suspend { .. } => Facts::OPERATOR.grows(),
+            SnapshotCommand::Delete { .. }
+            | SnapshotCommand::RollBack { .. }
+            | SnapshotCommand::RollBackDisks { .. }
+            | SnapshotCommand::DiscardMemory { .. } => Facts::OPERATOR,
+            SnapshotCommand::CreateByPolicy { .. } => Facts::NODE.grows(),
+            SnapshotCommand::Expire(_) => Facts::NODE,
         }
     }
 

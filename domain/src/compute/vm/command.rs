@@ -8,11 +8,10 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Adoption, BatchAction, Failover, HardwareVersion, Network, Nic, Os, RunPolicy, UserData,
-    VmSpec, decide, nic,
+    Adoption, BatchAction, Failover, Network, Nic, Os, RunPolicy, UserData, VmSpec, decide,
 };
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     id::{HostId, OperationId, VmId},
     label::{self, Labels},
     name::Name,
@@ -212,56 +211,26 @@ pub enum VmCommand {
 impl ResourceCommand for VmCommand {
     fn facts(&self) -> Facts {
         match self {
-            VmCommand::Create { spec, .. } => spec.add_required_features(Facts::OPERATOR.grows()),
-            VmCommand::Clone { spec, .. } => {
-                spec.add_required_features(Facts::OPERATOR.grows().needs(Feature::DiskChanges))
-            }
-            VmCommand::Adopt(adoption) => adoption
-                .spec
-                .add_required_features(Facts::OPERATOR.grows().needs(Feature::Adoption)),
-            VmCommand::Import(import) if import.is_from_pool() => Facts::ADMIN
-                .grows()
-                .needs(Feature::PoolStates)
-                .needs_if(!import.spec.disk_limits.is_unlimited(), Feature::RateLimits)
-                .needs_if(import.spec.start_delay_s > 0, Feature::StartDelays)
-                .needs_if(import.spec.hardware_version == HardwareVersion::V3, Feature::Hotplug),
-            VmCommand::Import(import) => Facts::OPERATOR
-                .grows()
-                .needs(Feature::AnyGuest)
-                .needs_if(!import.spec.disk_limits.is_unlimited(), Feature::RateLimits)
-                .needs_if(import.spec.start_delay_s > 0, Feature::StartDelays)
-                .needs_if(import.spec.hardware_version == HardwareVersion::V3, Feature::Hotplug),
-            VmCommand::Rescue { .. } => Facts::OPERATOR.needs(Feature::AnyGuest),
-            VmCommand::Update { patch, .. } => {
-                let labels = patch.labels.iter().flat_map(Labels::keys);
-                let facts = Facts::OPERATOR
-                    .needs(label::required_feature(labels))
-                    .needs(patch.nics.as_deref().and_then(nic::required_feature))
-                    .needs_if(patch.publish.is_some(), Feature::Networks)
-                    .needs_if(patch.keep_omitted, Feature::Costs);
-                patch
-                    .full_spec
-                    .as_ref()
-                    .map_or(facts, |full_spec| full_spec.add_required_features(facts))
-            }
-            VmCommand::Start { .. }
+            VmCommand::Import(import) if import.is_from_pool() => Facts::ADMIN.grows(),
+            VmCommand::Create { .. }
+            | VmCommand::Clone { .. }
+            | VmCommand::Adopt(_)
+            | VmCommand::Import(_) => Facts::OPERATOR.grows(),
+            VmCommand::Rescue { .. }
+            | VmCommand::Update { .. }
+            | VmCommand::Start { .. }
             | VmCommand::Stop { .. }
             | VmCommand::Pause { .. }
             | VmCommand::Resume { .. }
-            | VmCommand::Migrate { .. } => Facts::OPERATOR,
-            VmCommand::Delete { now, .. } => Facts::OPERATOR.needs_if(*now, Feature::Backups),
-            VmCommand::Reboot { force, .. } => Facts::OPERATOR.needs_if(*force, Feature::Reboots),
-            VmCommand::MoveDisks { encrypt, .. } => {
-                Facts::OPERATOR.needs(Feature::DiskChanges).needs_if(*encrypt, Feature::Encryption)
-            }
-            VmCommand::Batch { action, .. } => Facts::OPERATOR
-                .needs(Feature::Batches)
-                .needs_if(*action == BatchAction::DeleteNow, Feature::Backups),
-            VmCommand::Rename { .. } => Facts::OPERATOR.needs(Feature::Renames),
-            VmCommand::Move { .. } => Facts::OPERATOR.needs(Feature::ProjectMoves),
-            VmCommand::Rebuild { .. } => Facts::OPERATOR.needs(Feature::Rebuilds),
-            VmCommand::Unplaceable(_) => Facts::NODE,
-            VmCommand::Expire(_) => Facts::NODE.needs(Feature::Costs),
+            | VmCommand::Migrate { .. }
+            | VmCommand::Delete { .. }
+            | VmCommand::Reboot { .. }
+            | VmCommand::MoveDisks { .. }
+            | VmCommand::Batch { .. }
+            | VmCommand::Rename { .. }
+            | VmCommand::Move { .. }
+            | VmCommand::Rebuild { .. } => Facts::OPERATOR,
+            VmCommand::Unplaceable(_) | VmCommand::Expire(_) => Facts::NODE,
         }
     }
 

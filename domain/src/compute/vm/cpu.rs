@@ -12,7 +12,7 @@ use super::{
     bridge::bridge_refusal,
     hardware::{capability_refusal, is_default},
 };
-use crate::{Feature, host::Host};
+use crate::host::Host;
 
 /// The default model. Intel and AMD processors have supported it since 2011, and Linux distributions require it.
 pub const CPU_DEFAULT: &str = "x86-64-v2";
@@ -62,19 +62,6 @@ impl Cpus {
     #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.own.is_empty() && self.models.is_empty()
-    }
-
-    /// The feature that a report of these values needs.
-    pub(crate) fn required_feature(&self) -> Feature {
-        if self.loses_writes {
-            return Feature::LostWrites;
-        }
-
-        let has_no_lists = self.features.is_empty() && self.machine_types.is_empty();
-        match has_no_lists && self.vcpus_max == 0 && self.overhead_mib == 0 {
-            true => Feature::Capabilities,
-            false => Feature::KvmGuests,
-        }
     }
 
     /// The vendor, which is the only feature that begins with a capital letter.

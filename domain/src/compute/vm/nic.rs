@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 use serde::{Deserialize, Serialize};
 
 use super::{BridgeName, Mac};
-use crate::{Feature, name::Name, prefix::Prefix};
+use crate::{name::Name, prefix::Prefix};
 
 /// The network that a NIC is connected to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -66,15 +66,4 @@ impl Nic {
     pub(super) const fn visible_to_guest(&self) -> (&Network, Option<Ipv4Addr>, Option<Mac>) {
         (&self.network, self.address, self.mac)
     }
-}
-
-/// The protocol feature that these NICs need, if any.
-pub(super) fn required_feature(nics: &[Nic]) -> Option<Feature> {
-    if nics.iter().any(Nic::needs_networks) {
-        return Some(Feature::Networks);
-    }
-    nics.iter()
-        .filter_map(Nic::bridge)
-        .any(BridgeName::needs_protocol_6)
-        .then_some(Feature::Bridges)
 }

@@ -11,16 +11,13 @@ use serde::{Deserialize, Serialize};
 use super::{
     DiskLimits, Nic, PlacementRules, UserData,
     hardware::{DiskBus, Firmware, HardwareVersion, Os, is_default},
-    nic,
 };
 use crate::{
-    Feature,
-    label::{self, LabelKey, Labels},
+    label::{self, Labels},
     name::Name,
     port::Publish,
     prefix::Prefix,
     rental::RentalPolicy,
-    resource::Facts,
     variants::variants,
 };
 
@@ -244,14 +241,6 @@ impl VmSpec {
         }
     }
 
-    /// The keys of all labels that it names.
-    pub(super) fn label_keys(&self) -> impl Iterator<Item = &LabelKey> {
-        let rules = &self.placement;
-        let labels = [&self.labels, &rules.host_labels, &rules.near, &rules.apart_from];
-        let labels = labels.into_iter().chain([&rules.prefer_apart_from]);
-        labels.flat_map(Labels::keys).chain(&rules.domain)
-    }
-
     /// The bytes in its variable-length fields.
     #[must_use]
     pub fn text_bytes(&self) -> usize {
@@ -266,32 +255,6 @@ impl VmSpec {
             + self.nics.iter().map(|nic| nic.allowed.len() * size_of::<Prefix>()).sum::<usize>()
             + self.placement.demand_bytes()
             + labels.chain(rules).sum::<usize>()
-    }
-
-    /// Adds the features that the spec uses to the facts of a command.
-    pub(crate) fn add_required_features(&self, facts: Facts) -> Facts {
-        let has_hardware = !self.cpu.is_empty()
-            || self.firmware != Firmware::default()
-            || self.tpm
-            || self.disk_bus != DiskBus::default()
-            || !self.network_config.is_empty();
-        facts
-            .needs_if(has_hardware, Feature::GuestHardware)
-            .needs_if(self.encrypt, Feature::Encryption)
-            .needs_if(!self.disk_limits.is_unlimited(), Feature::RateLimits)
-            .needs_if(self.start_delay_s > 0, Feature::StartDelays)
-            .needs_if(self.needs_new_hardware(), Feature::AnyGuest)
-            .needs_if(self.hardware_version == HardwareVersion::V3, Feature::Hotplug)
-            .needs_if(self.rent.is_some(), Feature::Renting)
-            .needs_if(self.rent.as_ref().is_some_and(|rent| rent.nested), Feature::RentedHosts)
-            .needs_if(self.until_wall_ms.is_some(), Feature::Costs)
-            .needs_if(self.placement.has_demands(), Feature::PlaceRules)
-            .needs_if(!self.description.is_empty(), Feature::Descriptions)
-            .needs_if(!self.placement.prefer_apart_from.is_empty(), Feature::PreferApart)
-            .needs(nic::required_feature(&self.nics))
-            .needs_if(!self.publish.is_empty(), Feature::Networks)
-            .needs_if(self.user_data.as_text().is_none(), Feature::BinaryUserData)
-            .needs(label::required_feature(self.label_keys()))
     }
 
     /// Removes what only one VM can have, for a copy that runs beside the original: fixed IP and MAC addresses, allowed

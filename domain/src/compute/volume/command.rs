@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::decide;
 use crate::{
-    Draft, Feature, Fence, Revision, State,
+    Draft, Fence, Revision, State,
     disk::{CopyReport, DiskFiles, DiskOwner},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
@@ -143,24 +143,21 @@ pub enum VolumeCommand {
 impl ResourceCommand for VolumeCommand {
     fn facts(&self) -> Facts {
         match self {
-            VolumeCommand::Create { encrypt, .. } => {
-                Facts::OPERATOR.grows().needs_if(*encrypt, Feature::Encryption)
-            }
-            VolumeCommand::Move { encrypt, .. } => {
-                Facts::OPERATOR.needs_if(*encrypt, Feature::Encryption)
-            }
-            VolumeCommand::Update { .. }
-            | VolumeCommand::Delete { .. }
-            | VolumeCommand::Attach { .. }
-            | VolumeCommand::Detach { .. } => Facts::OPERATOR,
+            VolumeCommand::Create { .. } => Facts::OPERATOR.grows(),
             // An undelete adds no row.
-            VolumeCommand::SoftDelete { .. }
+            VolumeCommand::Move { .. }
+            | VolumeCommand::Update { .. }
+            | VolumeCommand::Rename { .. }
+            | VolumeCommand::Attach { .. }
+            | VolumeCommand::Detach { .. }
+            | VolumeCommand::Delete { .. }
+            | VolumeCommand::SoftDelete { .. }
             | VolumeCommand::Undelete { .. }
-            | VolumeCommand::Purge { .. } => Facts::OPERATOR.needs(Feature::VolumeUndelete),
-            VolumeCommand::Rename { .. } => Facts::OPERATOR.needs(Feature::VolumeRenames),
-            VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Facts::NODE,
-            VolumeCommand::FilesRemoved { .. } => Facts::NODE.needs(Feature::FencedRemovals),
-            VolumeCommand::RemovalFailed { .. } => Facts::NODE.needs(Feature::UnifiedRemoval),
+            | VolumeCommand::Purge { .. } => Facts::OPERATOR,
+            VolumeCommand::Copied { .. }
+            | VolumeCommand::Removed(_)
+            | VolumeCommand::FilesRemoved { .. }
+            | VolumeCommand::RemovalFailed { .. } => Facts::NODE,
         }
     }
 

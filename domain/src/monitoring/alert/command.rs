@@ -6,9 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{AlertKey, AlertState, Reading, Rule, Silence, decide};
 use crate::{
-    Draft, Feature,
+    Draft,
     id::{HostId, NodeId, OperationId},
-    label,
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
@@ -79,21 +78,17 @@ pub enum AlertCommand {
 impl ResourceCommand for AlertCommand {
     fn facts(&self) -> Facts {
         match self {
-            AlertCommand::SetRule(rule) => Facts::ADMIN
-                .grows()
-                .needs(label::required_feature(rule.labels.keys()))
-                .needs(rule.signal.feature()),
+            AlertCommand::SetRule(_) => Facts::ADMIN.grows(),
             AlertCommand::DeleteRule { .. } => Facts::ADMIN,
             AlertCommand::Acknowledge { .. }
             | AlertCommand::SetSilence(_)
             | AlertCommand::DeleteSilence { .. } => Facts::OPERATOR,
             // Not marked with `grows`, which would refuse them while a disk is full: alerts about a full disk must be
             // sent.
-            AlertCommand::Notify { .. } | AlertCommand::Notified { .. } => Facts::NODE,
-            AlertCommand::Measured { .. } => Facts::NODE.needs(Feature::UsageSignals),
-            AlertCommand::Voters { needed, .. } => {
-                Facts::NODE.needs_if(!needed.is_empty(), Feature::NeededVoters)
-            }
+            AlertCommand::Notify { .. }
+            | AlertCommand::Notified { .. }
+            | AlertCommand::Measured { .. }
+            | AlertCommand::Voters { .. } => Facts::NODE,
         }
     }
 

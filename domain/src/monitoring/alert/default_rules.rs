@@ -1,10 +1,56 @@
 //! The alert rules that a cluster gets when it is created or upgraded.
 
 use super::{Rule, RuleCondition, Severity, Signal};
-use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name};
+use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name, time::HOUR_MS};
 
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
+
+const MINUTE_MS: u64 = 60_000;
+
+#[rustfmt::skip]
+const RULES_OF_PROTOCOL_4: [DefaultRule; 12] = [
+    ("vm-down", Signal::VmDown, RuleCondition::Above(0), 2 * MINUTE_MS, Severity::Warning,
+        "the VM should run and does not"),
+    ("host-lost", Signal::HostUp, RuleCondition::Below(1), 0, Severity::Critical,
+        "the host is not heard of: its VMs are unknown, or start elsewhere"),
+    ("node-silent", Signal::SilentVoters, RuleCondition::Above(0), MINUTE_MS / 2, Severity::Warning,
+        "a node that votes is not heard of"),
+    ("quorum-at-risk", Signal::LosableVoters, RuleCondition::Below(1), MINUTE_MS / 2, Severity::Critical,
+        "if one more voter is lost, nothing can be decided"),
+    ("operation-stuck", Signal::StuckOperations, RuleCondition::Above(0), MINUTE_MS, Severity::Warning,
+        "operations are stuck: a person must retry, resume or abandon them"),
+    ("queue-slow", Signal::QueueAgeS, RuleCondition::Above(300), MINUTE_MS, Severity::Warning,
+        "operations wait for a worker for more than five minutes"),
+    ("disk-filling", Signal::DiskUsedPercent, RuleCondition::Above(80), 5 * MINUTE_MS, Severity::Warning,
+        "the node's disk is more than 80 % full; at 90 % growth is refused"),
+    ("disk-filling-fast", Signal::DiskUsedPercent, RuleCondition::Rises { by: 10, within_ms: HOUR_MS }, 0, Severity::Warning,
+        "the node's disk has filled by 10 % within an hour"),
+    ("disk-slow", Signal::SyncMs, RuleCondition::Above(500), 2 * MINUTE_MS, Severity::Warning,
+        "the disk under the node's log takes more than half a second to sync"),
+    ("certificate-expires", Signal::CertificateDays, RuleCondition::Below(25), 0, Severity::Warning,
+        "the node's certificate expires within 25 days: it should have been renewed at 30"),
+    ("clock-skew", Signal::ClockSkewMs, RuleCondition::Above(2_000), MINUTE_MS, Severity::Warning,
+        "the node's clock differs from the leader's by more than 2 s"),
+    ("canary-failing", Signal::CanaryFailures, RuleCondition::Above(0), 0, Severity::Warning,
+        "a VM could not be made, run or deleted on the host, as a canary tried"),
+];
+
+#[rustfmt::skip]
+const RULES_OF_PROTOCOL_5: [DefaultRule; 6] = [
+    ("provider-refused", Signal::ProviderRefused, RuleCondition::Above(0), MINUTE_MS, Severity::Warning,
+        "the provider refuses its credentials: replace them with `novacron provider update`"),
+    ("provider-on-hold", Signal::ProviderOnHold, RuleCondition::Above(0), 0, Severity::Warning,
+        "nothing is changed at the provider until `novacron provider confirm`"),
+    ("zone-unattended", Signal::ZoneUnattended, RuleCondition::Above(0), 5 * MINUTE_MS, Severity::Warning,
+        "no node drives the zone: its VMs run on, and none can be started or stopped there"),
+    ("pool-filling", Signal::PoolUsedPercent, RuleCondition::Above(80), 5 * MINUTE_MS, Severity::Warning,
+        "the storage pool is more than 80 % full; once it is full, VMs that write to it are paused"),
+    ("host-disk-filling", Signal::HostDiskUsedPercent, RuleCondition::Above(80), 5 * MINUTE_MS, Severity::Warning,
+        "the host's disk is more than 80 % full; once it is full, VMs that write to it are paused"),
+    ("emergency-access", Signal::EmergencyAccess, RuleCondition::Above(0), 0, Severity::Warning,
+        "somebody got admin access as root on a node: `novacron credential list -o wide` says why"),
+];
 
 #[rustfmt::skip]
 const RULES_OF_PROTOCOL_6: [DefaultRule; 19] = [
@@ -78,6 +124,15 @@ const RULES_OF_PROTOCOL_8: [DefaultRule; 10] = [
         "the host has had almost no free memory for 10 minutes, and its kernel may end a guest"),
     ("vm-disk-filling", Signal::VmFileSystemPercent, RuleCondition::Above(90), 300_000, Severity::Warning,
         "a file system of the guest is more than 90 % full"),
+];
+
+/// Each list with the protocol that has added it. A released list never changes: new rules begin another one.
+const LISTS: [(u32, &[DefaultRule]); 5] = [
+    (4, &RULES_OF_PROTOCOL_4),
+    (5, &RULES_OF_PROTOCOL_5),
+    (6, &RULES_OF_PROTOCOL_6),
+    (7, &RULES_OF_PROTOCOL_7),
+    (8, &RULES_OF_PROTOCOL_8),
 ];
 
 /// Summaries of default rules: as they were stored before protocol 6, and since.
@@ -158,64 +213,12 @@ fn to_rule((name, signal, condition, for_ms, severity, summary): DefaultRule) ->
 
 impl Rule {
     /// Returns the rules of a new cluster that starts with this protocol version.
-    #[rustfmt::skip]
     pub(crate) fn defaults(protocol: u32) -> impl Iterator<Item = Rule> {
-        use RuleCondition::{Above, Below, Rises};
-        use Severity::{Critical, Warning};
-        use Signal::{
-            CanaryFailures, CertificateDays, ClockSkewMs, DiskUsedPercent, EmergencyAccess,
-            HostDiskUsedPercent, HostUp, LosableVoters, PoolUsedPercent, ProviderOnHold,
-            ProviderRefused, QueueAgeS, SilentVoters, StuckOperations, SyncMs, VmDown,
-            ZoneUnattended,
-        };
-        const MINUTE: u64 = 60_000;
-        const HOUR: u64 = 60 * MINUTE;
-        [
-            ("vm-down", VmDown, Above(0), 2 * MINUTE, Warning, "the VM should run and does not"),
-            ("host-lost", HostUp, Below(1), 0, Critical,
-                "the host is not heard of: its VMs are unknown, or start elsewhere"),
-            ("node-silent", SilentVoters, Above(0), MINUTE / 2, Warning,
-                "a node that votes is not heard of"),
-            ("quorum-at-risk", LosableVoters, Below(1), MINUTE / 2, Critical,
-                "if one more voter is lost, nothing can be decided"),
-            ("operation-stuck", StuckOperations, Above(0), MINUTE, Warning,
-                "operations are stuck: a person must retry, resume or abandon them"),
-            ("queue-slow", QueueAgeS, Above(300), MINUTE, Warning,
-                "operations wait for a worker for more than five minutes"),
-            ("disk-filling", DiskUsedPercent, Above(80), 5 * MINUTE, Warning,
-                "the node's disk is more than 80 % full; at 90 % growth is refused"),
-            ("disk-filling-fast", DiskUsedPercent, Rises { by: 10, within_ms: HOUR }, 0, Warning,
-                "the node's disk has filled by 10 % within an hour"),
-            ("disk-slow", SyncMs, Above(500), 2 * MINUTE, Warning,
-                "the disk under the node's log takes more than half a second to sync"),
-            ("certificate-expires", CertificateDays, Below(25), 0, Warning,
-                "the node's certificate expires within 25 days: it should have been renewed at 30"),
-            ("clock-skew", ClockSkewMs, Above(2_000), MINUTE, Warning,
-                "the node's clock differs from the leader's by more than 2 s"),
-            ("canary-failing", CanaryFailures, Above(0), 0, Warning,
-                "a VM could not be made, run or deleted on the host, as a canary tried"),
-            ("provider-refused", ProviderRefused, Above(0), MINUTE, Warning,
-                "the provider refuses its credentials: replace them with `novacron provider update`"),
-            ("provider-on-hold", ProviderOnHold, Above(0), 0, Warning,
-                "nothing is changed at the provider until `novacron provider confirm`"),
-            ("zone-unattended", ZoneUnattended, Above(0), 5 * MINUTE, Warning,
-                "no node drives the zone: its VMs run on, and none can be started or stopped there"),
-            ("pool-filling", PoolUsedPercent, Above(80), 5 * MINUTE, Warning,
-                "the storage pool is more than 80 % full; once it is full, VMs that write to it are paused"),
-            ("host-disk-filling", HostDiskUsedPercent, Above(80), 5 * MINUTE, Warning,
-                "the host's disk is more than 80 % full; once it is full, VMs that write to it are paused"),
-            ("emergency-access", EmergencyAccess, Above(0), 0, Warning,
-                "somebody got admin access as root on a node: `novacron credential list -o wide` says why"),
-        ]
-        .into_iter()
-        .chain(RULES_OF_PROTOCOL_6)
-        .chain(RULES_OF_PROTOCOL_7)
-        .chain(RULES_OF_PROTOCOL_8.into_iter().filter(move |_| Feature::PoolProblems.protocol() <= protocol))
-        .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
-        .map(to_rule)
-        .map(move |rule| {
+        let lists = LISTS.into_iter().filter(move |(first, _)| *first <= protocol);
+        lists.flat_map(|(_, rules)| rules).copied().map(to_rule).map(move |rule| {
             let changes = [(Feature::CommonWords, REWORDED), (Feature::PlainWords, REWORDED_IN_8)];
-            let mut changes = changes.into_iter().filter(|(feature, _)| feature.protocol() <= protocol);
+            let mut changes =
+                changes.into_iter().filter(|(feature, _)| feature.protocol() <= protocol);
             changes.find_map(|(_, summaries)| reworded(&rule, &summaries)).unwrap_or(rule)
         })
     }

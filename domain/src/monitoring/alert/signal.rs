@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Feature, variants::variants};
+use crate::variants::variants;
 
 /// A value that rules can evaluate: one integer for each subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -432,61 +432,6 @@ impl Signal {
                 "VM group",
                 "1 for a group whose template was rolled back, until a template is set, else 0",
             ),
-        }
-    }
-
-    /// The feature that introduced the signal. `None` if every protocol has it.
-    pub(super) const fn feature(self) -> Option<Feature> {
-        match self {
-            Signal::VmDown
-            | Signal::VmRunning
-            | Signal::HostUp
-            | Signal::SilentVoters
-            | Signal::LosableVoters
-            | Signal::StuckOperations
-            | Signal::QueueAgeS
-            | Signal::DiskUsedPercent
-            | Signal::SyncMs
-            | Signal::CertificateDays
-            | Signal::ClockSkewMs
-            | Signal::CanaryFailures => None,
-            Signal::ProviderRefused
-            | Signal::ProviderOnHold
-            | Signal::ZoneUnattended
-            | Signal::PoolUsedPercent
-            | Signal::HostDiskUsedPercent
-            | Signal::EmergencyAccess => Some(Feature::MoreSignals),
-            Signal::BudgetUsedPercent | Signal::PricesDoubted => Some(Feature::Costs),
-            Signal::CredentialDays => Some(Feature::CredentialAlerts),
-            Signal::HostNetworkProblem | Signal::UnreachablePeers => Some(Feature::Networks),
-            Signal::VmGroupShort | Signal::VmGroupRolledBack => Some(Feature::VmGroups),
-            Signal::HostPowerFailed => Some(Feature::SleepingHosts),
-            Signal::VmReplicaOverdue => Some(Feature::Replicas),
-            Signal::StandbyOverdue | Signal::RehearsalFindings => Some(Feature::Remote),
-            Signal::PoolSilentHosts => Some(Feature::PoolStates),
-            Signal::FailingAuditReceivers
-            | Signal::FailingTasks
-            | Signal::UndrivenHosts
-            | Signal::RotationPending
-            | Signal::ClusterShutDown => Some(Feature::NodeProblems),
-            Signal::HostCpuPercent
-            | Signal::HostMemoryPercent
-            | Signal::VmCpuPercent
-            | Signal::VmMemoryPercent
-            | Signal::VmFileSystemPercent => Some(Feature::UsageSignals),
-            Signal::HostCpuDemandPercent
-            | Signal::HostCpuPressurePercent
-            | Signal::HostMemoryPressurePercent
-            | Signal::HostIoPressurePercent
-            | Signal::VmCpuWaitingPercent => Some(Feature::Balancing),
-            Signal::VmTunnelDown => Some(Feature::Gates),
-            Signal::HostReturnHeldUp => Some(Feature::RentedHosts),
-            Signal::AdviceUndone => Some(Feature::Advice),
-            Signal::VmMisplaced => Some(Feature::PlaceRules),
-            Signal::VmBackupOverdue
-            | Signal::VmBootTestFailed
-            | Signal::StoreProblem
-            | Signal::StoreUsedPercent => Some(Feature::Backups),
         }
     }
 

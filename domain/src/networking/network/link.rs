@@ -131,12 +131,7 @@ pub enum LinkCommand {
 
 impl ResourceCommand for LinkCommand {
     fn facts(&self) -> Facts {
-        let is_of_gate = match self {
-            LinkCommand::Report { report, .. } => report.dials,
-            LinkCommand::Tunnels { .. } => true,
-            LinkCommand::Claim { .. } | LinkCommand::Health { .. } => false,
-        };
-        Facts::NODE.needs_if(is_of_gate, Feature::Gates)
+        Facts::NODE
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

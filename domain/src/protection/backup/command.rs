@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Backup, Manifest, boot_test, catalogue, upload};
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     id::{BackupId, OperationId, VmId},
     name::Name,
     operation::Progress,
@@ -138,22 +138,9 @@ impl ResourceCommand for BackupCommand {
         match self {
             BackupCommand::Create { .. } => Facts::OPERATOR.grows(),
             BackupCommand::Protect { .. } | BackupCommand::Delete { .. } => Facts::OPERATOR,
-            BackupCommand::AcceptLoss { .. } | BackupCommand::Assign { .. } => {
-                Facts::ADMIN.needs(Feature::StoreRecords)
-            }
-            BackupCommand::CreateByPolicy { .. } => Facts::NODE.grows(),
-            BackupCommand::Found { backups, .. } => {
-                let is_new = backups.iter().any(|(it, _)| *it != it.as_in_protocol_6());
-                let has_limits =
-                    backups.iter().any(|(manifest, _)| !manifest.spec.disk_limits.is_unlimited());
-                Facts::NODE
-                    .grows()
-                    .needs_if(is_new, Feature::GuestIdentity)
-                    .needs_if(has_limits, Feature::RateLimits)
-                    .needs_if(
-                        backups.iter().any(|(it, _)| it.spec.start_delay_s > 0),
-                        Feature::StartDelays,
-                    )
+            BackupCommand::AcceptLoss { .. } | BackupCommand::Assign { .. } => Facts::ADMIN,
+            BackupCommand::CreateByPolicy { .. } | BackupCommand::Found { .. } => {
+                Facts::NODE.grows()
             }
             BackupCommand::Expire(_)
             | BackupCommand::Progress { .. }

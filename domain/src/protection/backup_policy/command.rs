@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupPolicy, Rules};
 use crate::{
-    Draft, Feature, Revision, State, backup_store,
+    Draft, Revision, State, backup_store,
     disk::Layer,
     label::{self, Labels},
     limit,
@@ -39,11 +39,7 @@ pub enum BackupPolicyCommand {
 impl ResourceCommand for BackupPolicyCommand {
     fn facts(&self) -> Facts {
         match self {
-            BackupPolicyCommand::Set { rules, .. } => {
-                let has_days = rules.hours.is_some_and(|hours| hours.days > 0);
-                let is_used = has_days || rules.paused || rules.keep_deleted_s > 0;
-                Facts::ADMIN.grows().needs_if(is_used, Feature::PolicyCalendar)
-            }
+            BackupPolicyCommand::Set { .. } => Facts::ADMIN.grows(),
             BackupPolicyCommand::Delete { .. } => Facts::ADMIN,
         }
     }

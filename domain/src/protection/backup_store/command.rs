@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AsOf, Job, LockChange, LockPeriod, PendingJob, Report, decide};
 use crate::{
-    Draft, Feature,
+    Draft,
     id::{BackupId, OperationId},
     label::Labels,
     name::Name,
@@ -146,25 +146,16 @@ pub enum StoreCommand {
 impl ResourceCommand for StoreCommand {
     fn facts(&self) -> Facts {
         match self {
-            StoreCommand::Create(new) => {
-                Facts::ADMIN.grows().needs_if(new.max_uploads > 0, Feature::StoreRecords).needs_if(
-                    new.object_lock.is_some() || new.as_of_wall_ms.is_some(),
-                    Feature::ObjectLock,
-                )
-            }
-            StoreCommand::Update { max_uploads, object_lock, as_of, .. } => Facts::ADMIN
-                .needs_if(max_uploads.is_some(), Feature::StoreRecords)
-                .needs_if(object_lock.is_some() || as_of.is_some(), Feature::ObjectLock),
-            StoreCommand::DeleteClusterBackup { .. } => Facts::ADMIN.needs(Feature::StoreRecords),
-            StoreCommand::Record { report, .. } => Facts::NODE.needs(report.feature()),
-            StoreCommand::Confirm { .. } | StoreCommand::Delete { .. } => Facts::ADMIN,
-            StoreCommand::Run { job, .. } => {
-                Facts::ADMIN.needs_if(job.job == Job::Renew, Feature::ObjectLock)
-            }
-            StoreCommand::RunDue { job, .. } => {
-                Facts::NODE.needs_if(job.job == Job::Renew, Feature::ObjectLock)
-            }
-            StoreCommand::JobDone { .. } | StoreCommand::SetFailure { .. } => Facts::NODE,
+            StoreCommand::Create(_) => Facts::ADMIN.grows(),
+            StoreCommand::Update { .. }
+            | StoreCommand::DeleteClusterBackup { .. }
+            | StoreCommand::Confirm { .. }
+            | StoreCommand::Delete { .. }
+            | StoreCommand::Run { .. } => Facts::ADMIN,
+            StoreCommand::Record { .. }
+            | StoreCommand::RunDue { .. }
+            | StoreCommand::JobDone { .. }
+            | StoreCommand::SetFailure { .. } => Facts::NODE,
         }
     }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupStore, Job, LockPeriod, ObjectLock, Overwritten, StoreUsage, decide::update};
 use crate::{
-    Draft, Feature, Revision,
+    Draft, Revision,
     backup::CopyState,
     id::{BackupId, Digest},
     limit,
@@ -92,24 +92,6 @@ pub enum Report {
         /// See [`ObjectLock::until_wall_ms`].
         until_wall_ms: u64,
     },
-}
-
-impl Report {
-    pub(super) fn feature(&self) -> Feature {
-        match self {
-            Report::ClusterBackups(all) if all.iter().any(|it| it.revision != Revision::ZERO) => {
-                Feature::Recoveries
-            }
-            Report::Space { .. }
-            | Report::DamagedFiles(_)
-            | Report::ClusterBackups(_)
-            | Report::DamagedClusterBackups(_)
-            | Report::RemovedClusterBackups(_) => Feature::StoreRecords,
-            Report::Overwritten(_) | Report::LockPeriod(_) | Report::Renewed { .. } => {
-                Feature::ObjectLock
-            }
-        }
-    }
 }
 
 impl BackupStore {

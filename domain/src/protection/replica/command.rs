@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ReplicaCopy, VolumeCopy, failover, lifecycle, update};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     disk::Layer,
     id::{HostId, InstanceId, VmId},
     rejected::Rejected,
@@ -80,15 +80,12 @@ impl ResourceCommand for ReplicaCommand {
     fn facts(&self) -> Facts {
         match self {
             ReplicaCommand::Update(_) | ReplicaCommand::Accept(_) => Facts::OPERATOR,
-            ReplicaCommand::Failed { cause: TransferFailure::Waiting, .. } => {
-                Facts::NODE.needs(Feature::Waits)
-            }
             ReplicaCommand::ApplyPolicies(_)
             | ReplicaCommand::Begin { .. }
             | ReplicaCommand::Complete { .. }
             | ReplicaCommand::Failed { .. }
-            | ReplicaCommand::Removed(..) => Facts::NODE,
-            ReplicaCommand::Released(..) => Facts::NODE.needs(Feature::ReplicaVolumes),
+            | ReplicaCommand::Removed(..)
+            | ReplicaCommand::Released(..) => Facts::NODE,
         }
     }
 

@@ -124,22 +124,7 @@ pub enum RestoreTarget {
 impl ResourceCommand for RestoreCommand {
     fn facts(&self) -> Facts {
         match self {
-            RestoreCommand::Begin(request) => {
-                let is_writable =
-                    matches!(request.target, RestoreTarget::Attach { writable: true, .. });
-                let facts =
-                    Facts::OPERATOR.grows().needs_if(is_writable, crate::Feature::WritableAttach);
-                let RestoreTarget::NewVm { spec, .. } = &request.target else { return facts };
-                facts
-                    .needs_if(spec.encrypt, crate::Feature::Encryption)
-                    .needs_if(!spec.disk_limits.is_unlimited(), crate::Feature::RateLimits)
-                    .needs_if(spec.start_delay_s > 0, crate::Feature::StartDelays)
-                    .needs_if(spec.needs_new_hardware(), crate::Feature::AnyGuest)
-                    .needs_if(
-                        spec.hardware_version == crate::vm::HardwareVersion::V3,
-                        crate::Feature::Hotplug,
-                    )
-            }
+            RestoreCommand::Begin(_) => Facts::OPERATOR.grows(),
             RestoreCommand::BeginDueTest(_) => Facts::NODE.grows(),
             RestoreCommand::Done { .. } => Facts::NODE,
         }

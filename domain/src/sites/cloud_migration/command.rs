@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BootDisk, Options, begin, steps};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::{OperationId, VmId},
     operation::Progress,
     rejected::Rejected,
@@ -75,15 +75,7 @@ pub enum CloudReport {
 impl ResourceCommand for CloudCommand {
     fn facts(&self) -> Facts {
         match self {
-            CloudCommand::Begin { options, .. } => Facts::OPERATOR
-                .grows()
-                .needs_if(options.is_target_uefi.is_some(), Feature::BootLoaders)
-                .needs_if(options.keeps_nic, Feature::Gates),
-            CloudCommand::Report(
-                _,
-                CloudReport::Prepared(disk)
-                | CloudReport::Attached { receiver: Some((_, disk)), .. },
-            ) => Facts::NODE.needs_if(disk.has_both_loaders, Feature::BootLoaders),
+            CloudCommand::Begin { .. } => Facts::OPERATOR.grows(),
             CloudCommand::Report(..) => Facts::NODE,
         }
     }

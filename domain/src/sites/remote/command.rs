@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Destination, NewImport, Order, Term, import, passive, source, target};
 use crate::{
-    Draft, Feature, Fence, State,
+    Draft, Fence, State,
     disk::Layer,
     id::{Digest, ImageId, OperationId, VmId},
     name::Name,
@@ -104,36 +104,16 @@ pub enum SourceReport {
 impl ResourceCommand for RemoteCommand {
     fn facts(&self) -> Facts {
         match self {
-            RemoteCommand::Migrate { .. } => Facts::OPERATOR.grows(),
+            RemoteCommand::Migrate { .. } | RemoteCommand::Import(_) => Facts::OPERATOR.grows(),
             RemoteCommand::Receive { order, .. } => match &**order {
-                Order::Offer(offer) => Facts::OPERATOR
-                    .grows()
-                    .needs_if(offer.rebuilt_from.is_some(), Feature::References)
-                    .needs_if(
-                        offer.spec.encrypt || offer.volumes.iter().any(|it| it.encrypt),
-                        Feature::Encryption,
-                    )
-                    .needs_if(offer.spec.needs_new_hardware(), Feature::AnyGuest)
-                    .needs_if(
-                        offer.spec.hardware_version == crate::vm::HardwareVersion::V3,
-                        Feature::Hotplug,
-                    )
-                    .needs_if(!offer.spec.disk_limits.is_unlimited(), Feature::RateLimits)
-                    .needs_if(offer.spec.start_delay_s > 0, Feature::StartDelays)
-                    .needs_if(offer.first_id.is_some(), Feature::GuestIdentity)
-                    .needs_if(
-                        offer.volumes.iter().any(|it| it.first_id.is_some()),
-                        Feature::GuestIdentity,
-                    ),
-                Order::Commit { .. } => Facts::OPERATOR.grows(),
-                Order::Overwrite(_) => Facts::OPERATOR.needs(Feature::References),
-                Order::Begin { .. } | Order::Expect(_) | Order::Activate { .. } | Order::Cancel => {
-                    Facts::OPERATOR
-                }
+                Order::Offer(_) | Order::Commit { .. } => Facts::OPERATOR.grows(),
+                Order::Begin { .. }
+                | Order::Overwrite(_)
+                | Order::Expect(_)
+                | Order::Activate { .. }
+                | Order::Cancel => Facts::OPERATOR,
             },
-            RemoteCommand::Activate(_) => Facts::OPERATOR,
-            RemoteCommand::Import(_) => Facts::OPERATOR.grows().needs(Feature::Imports),
-            RemoteCommand::FinishImport { .. } => Facts::OPERATOR.needs(Feature::Imports),
+            RemoteCommand::Activate(_) | RemoteCommand::FinishImport { .. } => Facts::OPERATOR,
             RemoteCommand::Report { .. } | RemoteCommand::Yield { .. } => Facts::NODE,
         }
     }

@@ -9,7 +9,7 @@ use super::{
     find_or_new, lease, plan, replication, run, start, switchover, witness,
 };
 use crate::{
-    Draft, Feature, Fence, State,
+    Draft, Fence, State,
     id::VmId,
     name::Name,
     rejected::{Reason, Rejected},
@@ -88,9 +88,6 @@ impl ResourceCommand for StandbyCommand {
             | StandbyCommand::SwitchOver(_)
             | StandbyCommand::FailOver { .. }
             | StandbyCommand::Cancel(_) => Facts::OPERATOR,
-            StandbyCommand::Report { report: CopyReport::Unlisted, .. } => {
-                Facts::NODE.needs(Feature::Takeovers)
-            }
             StandbyCommand::RehearseBySchedule(_)
             | StandbyCommand::Sent(..)
             | StandbyCommand::Lease(..)

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Wakeability;
-use crate::{Feature, Fence, id::OperationId, resource::Facts};
+use crate::{Fence, id::OperationId, resource::Facts};
 
 /// A command about one host's power.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub enum PowerCommand {
 
 impl PowerCommand {
     pub(crate) fn facts(&self) -> Facts {
-        let facts = match self {
+        match self {
             PowerCommand::Sleep { .. } | PowerCommand::Wake | PowerCommand::Test => Facts::ADMIN,
             PowerCommand::WakeFor(_)
             | PowerCommand::OffProgram(_)
@@ -55,7 +55,6 @@ impl PowerCommand {
             | PowerCommand::WakeFailed { .. }
             | PowerCommand::PoweringOff(_)
             | PowerCommand::OffFailed(..) => Facts::NODE,
-        };
-        facts.needs(Feature::SleepingHosts)
+        }
     }
 }
