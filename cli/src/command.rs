@@ -322,7 +322,7 @@ mod tests {
     #[test]
     fn options_of_all_commands_are_consistent() {
         let program = crate::GlobalOptions::augment_args(clap::Command::new("novacron"));
-        Command::augment_subcommands(program).debug_assert();
+        Command::augment_subcommands(program).mut_subcommands(crate::add_synonyms).debug_assert();
     }
 
     /// Returns the conventions that a command, or one below it, breaks.
@@ -349,13 +349,6 @@ mod tests {
             }
             if option.get_help().is_none() && !option.is_hide_set() {
                 broken.push(format!("{path}: {} has no help", option.get_id()));
-            }
-        }
-
-        let has_alias = |alias: &str| command.get_visible_aliases().any(|it| it == alias);
-        for (verb, alias) in [("list", "ls"), ("get", "show"), ("delete", "rm")] {
-            if command.get_name() == verb && path.split(' ').count() > 2 && !has_alias(alias) {
-                broken.push(format!("{path} lacks the alias {alias}"));
             }
         }
 

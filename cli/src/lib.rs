@@ -51,6 +51,7 @@ pub use command::{
 pub use complete::name_completion;
 pub use exit::{Exit, exit_code, is_reported};
 pub use finding::{CheckStatus, Finding, report};
+pub use grammar::add_synonyms;
 pub use help::TOPICS;
 pub use pem::{read_certificates, read_private_key};
 pub use report::reason_in_brackets;

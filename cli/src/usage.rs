@@ -30,21 +30,15 @@ const OTHER_VERBS: &[(&str, &[&str], &str)] = &[
 /// Parses the program's arguments. On an error or `--help` it prints the text and exits.
 #[must_use]
 pub fn parse<P: Parser>() -> P {
-    let mut arguments: Vec<OsString> = std::env::args_os().collect();
+    let mut program = P::command();
+    let arguments = grammar::join_switches(&program, std::env::args_os());
     if arguments.get(1..).is_some_and(|typed| typed == ["help", "options"]) {
-        let page = help::global_options(&P::command());
+        let page = help::global_options(&program);
         _ = page.try_get_matches_from(["novacron", "--help"]).map_err(|help| help.exit());
     }
 
-    let mut program = P::command();
-    let mut matches = program.try_get_matches_from_mut(&arguments);
-    if matches.as_ref().is_err_and(Error::use_stderr) {
-        arguments = grammar::respell(&program, &arguments);
-        matches = program.try_get_matches_from_mut(&arguments);
-    }
-
     let exit = |error: Error| -> ! { improve(error, P::command(), &arguments).exit() };
-    let matches = matches.unwrap_or_else(|error| exit(error));
+    let matches = program.try_get_matches_from_mut(&arguments).unwrap_or_else(|error| exit(error));
     let parsed =
         P::from_arg_matches(&matches).unwrap_or_else(|error| exit(error.format(&mut program)));
 

@@ -33,6 +33,7 @@ use novacron::config::location;
 #[derive(Parser)]
 #[command(
     version,
+    mut_subcommands(cli::add_synonyms),
     after_help = "Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host can run the VM or its operation is stuck (for \
 `network why`: no; for `run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C."
 )]

@@ -29,10 +29,8 @@ pub enum Verb {
         name: String,
     },
     /// List contexts; a star marks the current one.
-    #[command(visible_alias = "ls")]
     List,
     /// Remove a context, with its copy of the access file.
-    #[command(visible_alias = "rm")]
     Remove {
         /// The name of the context.
         name: String,

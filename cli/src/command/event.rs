@@ -19,7 +19,6 @@ use crate::{
 pub enum Verb {
     /// Show the newest events.
     #[command(
-        visible_alias = "ls",
         after_help = "Examples:\n  novacron event list -l vm=web --since 24h\n  novacron event list --kind host --since \"2026-12-19 14:00\"\n  novacron event list --by alice -f"
     )]
     List(List),

@@ -25,7 +25,7 @@ use super::{
 #[derive(Subcommand)]
 pub(super) enum Node {
     /// The same as `cluster status`, which lists the nodes.
-    #[command(hide = true, alias = "ls")]
+    #[command(hide = true)]
     List,
     /// Close the migration port that a node has opened. The package runs this when it is removed.
     #[command(hide = true)]

@@ -25,7 +25,6 @@ pub enum Verb {
     ///
     /// The cluster calculates advice every hour, from today's prices and the usage of the last 30 days.
     #[command(
-        visible_alias = "ls",
         after_help = "Examples:\n  novacron advice list\n  novacron advice list --all --project shop -o wide"
     )]
     List {
@@ -36,7 +35,7 @@ pub enum Verb {
         all: bool,
     },
     /// Show one change, with its one-time cost, its migrations and the second best choice.
-    #[command(visible_aliases = ["show", "why"])]
+    #[command(visible_alias = "why")]
     Get {
         /// The number in `advice list`.
         #[arg(value_parser = parse_id)]

@@ -31,10 +31,8 @@ pub enum Verb {
         until: String,
     },
     /// List commitments, with the CPUs that are in use.
-    #[command(visible_alias = "ls")]
     List,
     /// Remove the record of a commitment. Your contract with the provider stays.
-    #[command(visible_aliases = ["rm", "delete"])]
     Remove(Target),
 }
 

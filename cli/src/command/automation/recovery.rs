@@ -58,13 +58,12 @@ pub enum Verb {
         flags: Box<Flags>,
     },
     /// Show the report of the last recovery or rehearsal.
-    #[command(visible_aliases = ["get", "show"])]
+    #[command(visible_alias = "get")]
     Report {
         /// Show the one with this number instead.
         number: Option<u32>,
     },
     /// List the last recoveries and rehearsals.
-    #[command(visible_alias = "ls")]
     List,
     /// End the running recovery or rehearsal early.
     ///

@@ -29,13 +29,11 @@ use columns::columns;
 #[derive(Clone, Debug, Subcommand)]
 pub enum HostVerb {
     /// Show one host.
-    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the host.
         name: String,
     },
     /// List hosts.
-    #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `status=lost` or `labels.disk=ssd`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
@@ -208,7 +206,6 @@ pub enum HostVerb {
         name: String,
     },
     /// Remove a lost host that has no VMs.
-    #[command(visible_alias = "rm")]
     Remove {
         /// The name or id of the host.
         name: String,

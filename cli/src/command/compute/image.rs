@@ -48,7 +48,6 @@ pub enum ImageVerb {
         novacron image create tiny --kernel vmlinuz --initrd initrd.cpio")]
     Create(Box<Create>),
     /// Show one image.
-    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the image.
         name: String,
@@ -56,7 +55,6 @@ pub enum ImageVerb {
         owner: Owner,
     },
     /// List images.
-    #[command(visible_alias = "ls")]
     List {
         /// List only the images that this project can use.
         #[arg(short, long, value_name = "NAME")]
@@ -66,7 +64,6 @@ pub enum ImageVerb {
     #[command(alias = "catalog")]
     Catalogue(Mirrors),
     /// Delete an image that no VM uses.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name or id of the image.
         name: String,

@@ -14,10 +14,8 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// List locations.
-    #[command(visible_alias = "ls")]
     List,
     /// Show a location, and its round trips from own hosts and providers' regions.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the location.
         name: String,
@@ -30,7 +28,6 @@ pub enum Verb {
     )]
     Set(SetFlags),
     /// Delete a location that no VM names.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the location.
         name: String,

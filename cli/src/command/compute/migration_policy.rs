@@ -21,7 +21,6 @@ pub enum Verb {
     )]
     Set(Box<Policy>),
     /// Show one policy.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the policy.
         name: String,
@@ -30,10 +29,8 @@ pub enum Verb {
     ///
     /// If several match a VM, the one with the most labels applies, then one with a project, then the first in the
     /// list.
-    #[command(visible_alias = "ls")]
     List,
     /// Delete a policy. Migrations that were requested before keep its limits.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the policy.
         name: String,

@@ -16,13 +16,11 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Show one operation.
-    #[command(visible_alias = "show")]
     Get {
         /// The id of the operation.
         id: String,
     },
     /// List operations. The table has the newest first.
-    #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `status=stuck` or `vm=web`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]

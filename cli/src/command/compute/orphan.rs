@@ -18,7 +18,6 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// List the orphans on all hosts and in all pools.
-    #[command(visible_alias = "ls")]
     List {
         /// Also list the disks in pools that may belong to another cluster.
         #[arg(long)]
@@ -30,7 +29,6 @@ pub enum Verb {
     /// so give these as for `vm create`.
     Adopt(Adopt),
     /// Delete an orphan for good.
-    #[command(visible_alias = "rm")]
     Delete {
         #[command(flatten)]
         target: Target,

@@ -20,7 +20,6 @@ pub enum Verb {
     /// Mount the directory, or install Ceph's keyring, on the hosts first. One of them checks the location and marks it
     /// as a pool. No node restarts, and guests keep running.
     #[command(
-        visible_alias = "add",
         after_help = "Examples:\n  novacron pool create fast /mnt/fast\n  novacron pool create ceph 'rbd:vms?user=novacron'\n  novacron pool create san lvm:san1 --only-hosts h1,h2"
     )]
     Create {
@@ -45,19 +44,16 @@ pub enum Verb {
         all_hosts: bool,
     },
     /// Take a pool without disks from its hosts. Nothing is deleted on its storage.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the pool.
         name: String,
     },
     /// Show one pool.
-    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the pool.
         name: String,
     },
     /// List pools, with their free and allocated space.
-    #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `name:fast`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]

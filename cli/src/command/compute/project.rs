@@ -49,13 +49,11 @@ pub enum Verb {
         change: Box<UpdateFlags>,
     },
     /// Show what a project uses, its quota, and what is committed of its budget.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the project.
         name: String,
     },
     /// List projects, with what they use and their quotas.
-    #[command(visible_alias = "ls")]
     List,
     /// Change what a project may use. Options that are not given keep their values.
     ///
@@ -71,7 +69,6 @@ pub enum Verb {
         change: Box<UpdateFlags>,
     },
     /// Delete an empty project, with its credentials.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the project.
         name: String,

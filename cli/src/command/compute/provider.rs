@@ -26,13 +26,11 @@ pub enum Verb {
     )]
     Create(Box<NewProvider>),
     /// Show a provider: what is rented there, what it costs, its budget, its prices and its zones.
-    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the provider.
         name: String,
     },
     /// List providers, with what is rented and what it costs.
-    #[command(visible_alias = "ls")]
     List,
     /// Change the limits, budget, regions, options or credentials of a provider.
     ///
@@ -92,7 +90,6 @@ pub enum Verb {
         name: String,
     },
     /// Remove a provider with its credentials and its zones, once nothing is rented there.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name or id of the provider.
         name: String,

@@ -16,7 +16,6 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum SettingVerb {
     /// List settings. `-o wide` explains each.
-    #[command(visible_alias = "ls")]
     List,
     /// Change a setting.
     #[command(after_help = "Example:\n  novacron setting set host-lease-ttl-ms 20s")]

@@ -73,10 +73,8 @@ pub enum Verb {
         memory: bool,
     },
     /// Show one snapshot.
-    #[command(visible_alias = "show")]
     Get(SnapshotRef),
     /// List the snapshots of a VM, or of all VMs, the oldest first.
-    #[command(visible_alias = "ls")]
     List {
         /// The name or id of the VM. Default: all VMs of the project.
         #[arg(default_value = "-", hide_default_value = true)]
@@ -88,7 +86,6 @@ pub enum Verb {
         all_projects: bool,
     },
     /// Delete a snapshot. The VM keeps its data.
-    #[command(visible_alias = "rm")]
     Delete {
         #[command(flatten)]
         which: SnapshotRef,

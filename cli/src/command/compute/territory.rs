@@ -13,10 +13,8 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// List territories with their countries.
-    #[command(visible_alias = "ls")]
     List,
     /// Show the countries of one territory.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the territory.
         name: String,
@@ -38,7 +36,6 @@ pub enum Verb {
         remove: Vec<String>,
     },
     /// Delete a territory that no VM names.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the territory.
         name: String,

@@ -84,7 +84,6 @@ pub enum Verb {
     )]
     Create(NewVolume),
     /// Show one volume.
-    #[command(visible_alias = "show")]
     Get {
         /// The name or id of the volume.
         name: String,
@@ -92,7 +91,6 @@ pub enum Verb {
         project: Project,
     },
     /// List volumes.
-    #[command(visible_alias = "ls")]
     List {
         #[command(flatten)]
         project: Project,
@@ -143,7 +141,6 @@ pub enum Verb {
     /// Delete a volume that no VM has.
     ///
     /// For a day, `volume undelete` brings it back with its data, unless its space is needed earlier.
-    #[command(visible_alias = "rm")]
     Delete(deleted::Delete),
     /// Bring back a volume that was deleted within the last day.
     #[command(

@@ -31,7 +31,6 @@ const HEADS_FILE: &str = "heads.json";
 pub enum Verb {
     /// List the newest records.
     #[command(
-        visible_alias = "ls",
         after_help = "Examples:\n  novacron audit list --call console --since 30d\n  novacron audit list --by alice --refused"
     )]
     List(Search),

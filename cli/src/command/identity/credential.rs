@@ -68,10 +68,8 @@ pub enum CredentialVerb {
         owner: Owner,
     },
     /// List credentials, without their secrets.
-    #[command(visible_alias = "ls")]
     List,
     /// Revoke a credential. This cannot be undone.
-    #[command(visible_alias = "rm")]
     Revoke {
         /// The name or id of the credential.
         name: String,

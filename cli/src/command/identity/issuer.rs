@@ -43,13 +43,11 @@ pub enum Verb {
         scopes: String,
     },
     /// Show an issuer.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the issuer.
         name: String,
     },
     /// List issuers.
-    #[command(visible_alias = "ls")]
     List,
     /// Change an issuer. Options that are not given keep their values.
     Update {
@@ -69,7 +67,6 @@ pub enum Verb {
         scopes: Option<String>,
     },
     /// Delete an issuer and all its members, and sign out its users.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the issuer.
         name: String,

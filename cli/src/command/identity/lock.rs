@@ -70,7 +70,6 @@ pub enum Verb {
         command: Vec<String>,
     },
     /// Show one lock.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the lock.
         name: String,
@@ -78,7 +77,6 @@ pub enum Verb {
         project: Project,
     },
     /// List the locks that are held.
-    #[command(visible_alias = "ls")]
     List {
         #[command(flatten)]
         project: Project,

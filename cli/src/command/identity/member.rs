@@ -30,10 +30,8 @@ pub enum Verb {
         limit: Limit,
     },
     /// List people and groups with a role.
-    #[command(visible_alias = "ls")]
     List,
     /// Remove the role of a user or a group, and sign out the users who have it.
-    #[command(visible_alias = "rm")]
     Remove {
         #[command(flatten)]
         who: Principal,

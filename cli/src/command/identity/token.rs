@@ -24,10 +24,8 @@ pub enum TokenVerb {
         ttl: u32,
     },
     /// List join tokens, without their secrets.
-    #[command(visible_alias = "ls")]
     List,
     /// Revoke a join token.
-    #[command(visible_alias = "rm")]
     Revoke {
         /// The id of the token.
         id: String,

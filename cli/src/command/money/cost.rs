@@ -26,7 +26,6 @@ pub enum Verb {
     /// `(unused)` is the part of own hosts that is not allocated to VMs. COMMITTED is what counts against a budget: rented
     /// machines until their VMs expire or the month ends.
     #[command(
-        visible_alias = "ls",
         after_help = "Examples:\n  novacron cost list\n  novacron cost list --by label --project shop\n  novacron cost list --by region --month 2026-12 -o csv\n  novacron cost list --month 2026-12 -o focus > focus.csv"
     )]
     List(List),

@@ -28,7 +28,6 @@ pub enum AlertVerb {
     /// List alerts: firing, pending, and resolved within the last hour.
     ///
     /// The table leaves out resolved ones, unless you give a filter or `-o wide`.
-    #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `state=firing` or `severity=critical`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
@@ -59,16 +58,13 @@ pub enum RuleVerb {
     )]
     Set(Box<Rule>),
     /// Show one rule.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the rule.
         name: String,
     },
     /// List rules.
-    #[command(visible_alias = "ls")]
     List,
     /// Delete a rule and resolve its alerts.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the rule.
         name: String,
@@ -84,10 +80,8 @@ pub enum SilenceVerb {
     )]
     Set(Silence),
     /// List active silences.
-    #[command(visible_alias = "ls")]
     List,
     /// End a silence now.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the silence.
         name: String,

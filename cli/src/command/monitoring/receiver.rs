@@ -20,7 +20,6 @@ pub enum Verb {
     ///
     /// A password, a token or a URL with a path is a secret, and needs `novacron secret init` first.
     #[command(
-        visible_alias = "add",
         group = clap::ArgGroup::new("address").args(["url", "url_file"]).required(true),
         after_help = "Examples:\n  novacron receiver create ops --url smtp://mail.example.com --from novacron@example.com --to ops@example.com --user novacron --password-file password.txt\n  novacron receiver create chat --url-file hook.txt --min-severity warning\n  novacron receiver create pager --kind alertmanager --url http://10.0.0.5:9093"
     )]
@@ -34,13 +33,11 @@ pub enum Verb {
         options: Options,
     },
     /// Show a receiver.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the receiver.
         name: String,
     },
     /// List receivers, with those in the `cluster.toml` of the responding node.
-    #[command(visible_alias = "ls")]
     List,
     /// Change a receiver. Options that are not given keep their values.
     Update {
@@ -55,7 +52,6 @@ pub enum Verb {
         name: Option<String>,
     },
     /// Delete a receiver.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the receiver.
         name: String,

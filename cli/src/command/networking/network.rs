@@ -37,16 +37,13 @@ pub enum Verb {
     )]
     Create(Create),
     /// Show one network, and its VMs with their addresses.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// List networks.
-    #[command(visible_alias = "ls")]
     List(List),
     /// Add or remove routed prefixes of a network.
     #[command(after_help = "Example:\n  novacron network update lab --routed 10.201.0.0/16")]
     Update(Update),
     /// Delete a network that no VM uses.
-    #[command(visible_alias = "rm")]
     Delete(Delete),
     /// Let the VMs of two networks reach each other. Firewalls still apply.
     #[command(

@@ -44,7 +44,6 @@ pub enum Verb {
     },
     /// List backups, oldest first, including backups of deleted VMs. With a path, list the files in a backup.
     #[command(
-        visible_alias = "ls",
         after_help = "Examples:\n  novacron backup ls web\n  novacron backup ls web:/etc/nginx --at 3d"
     )]
     List {
@@ -72,7 +71,6 @@ pub enum Verb {
   novacron backup cp web:/etc/nginx/nginx.conf web:/etc/nginx/    # back into the running guest")]
     Cp(files::Cp),
     /// Show one backup and its disks.
-    #[command(visible_alias = "show")]
     Get {
         /// The id of a backup, or the name of a VM for its newest backup.
         #[arg(value_name = "VM|ID")]
@@ -111,7 +109,6 @@ pub enum Verb {
     Unprotect(BackupRef),
     /// Delete backups from all stores that are not append-only. `store get` shows the ids of a cluster's backups.
     #[command(
-        visible_alias = "rm",
         after_help = "Examples:\n  novacron backup delete 3f9c2a1b\n  novacron backup delete --vm old-web\n  novacron backup delete --filter vm_exists=false --dry-run"
     )]
     Delete(delete::Options),

@@ -43,7 +43,6 @@ pub enum Verb {
         name: String,
     },
     /// Show one policy.
-    #[command(visible_alias = "show")]
     Get {
         /// The name of the policy.
         name: String,
@@ -52,10 +51,8 @@ pub enum Verb {
     ///
     /// A VM has at most one policy each for backups, snapshots and a replica. If several match, the one with the most
     /// labels applies, then one with a project, then the first in the list.
-    #[command(visible_alias = "ls")]
     List,
     /// Delete a policy. Its backups and snapshots stay until you delete them. Its replicas are removed.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the policy.
         name: String,

@@ -20,7 +20,6 @@ use crate::{
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// List the VMs that have or need a replica, with its age.
-    #[command(visible_alias = "ls")]
     List {
         #[command(flatten)]
         project: Project,
@@ -29,7 +28,6 @@ pub enum Verb {
         all_projects: bool,
     },
     /// Show one VM's replica.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// Update a VM's replica now, and wait until it has all that the guest has written so far.
     Update(Target),

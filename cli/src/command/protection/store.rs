@@ -35,10 +35,8 @@ pub enum Verb {
   novacron store create nas /mnt/backups/novacron --existing --password-file password")]
     Create(Box<NewStore>),
     /// Show one store, the last result of each of its jobs, and its backups of clusters.
-    #[command(visible_alias = "show")]
     Get(StoreName),
     /// List stores.
-    #[command(visible_alias = "ls")]
     List,
     /// Change a store. Options that are not given keep their values.
     ///
@@ -75,7 +73,6 @@ pub enum Verb {
         to_project: String,
     },
     /// Remove a store and its password from the cluster. The repository and its backups stay as they are.
-    #[command(visible_alias = "rm")]
     Delete(RiskyChange),
 }
 

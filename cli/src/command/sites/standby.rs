@@ -29,10 +29,8 @@ pub enum Verb {
   novacron standby set shop --to muc --check tcp:22 --check db=tcp:5432 --rehearse \"sun 3-5\"")]
     Set(Box<Spec>),
     /// List standbys.
-    #[command(visible_alias = "ls")]
     List,
     /// Show a standby, and the age of each copy.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// At the standby site: start the copies in private networks, check them, and discard what they wrote.
     ///
@@ -64,7 +62,6 @@ pub enum Verb {
     /// At the source: let guests start although the standby site does not respond.
     Confirm(Asking),
     /// Stop copying, and forget the reports. Run it at both sites. Passive copies stay until you delete them.
-    #[command(visible_alias = "rm")]
     Delete(Asking),
 }
 

@@ -29,10 +29,8 @@ pub enum Verb {
     )]
     Create(Box<Create>),
     /// Show one group, its VMs and its latest changes.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// List VM groups.
-    #[command(visible_alias = "ls")]
     List(List),
     /// Change a group. Options that are not given keep their values.
     ///
@@ -95,7 +93,6 @@ pub enum Verb {
     /// End the protection of a VM.
     Unprotect(Member),
     /// Delete a group and its VMs. On a terminal it asks first.
-    #[command(visible_alias = "rm")]
     Delete {
         #[command(flatten)]
         target: Target,

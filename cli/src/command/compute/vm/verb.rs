@@ -113,7 +113,6 @@ pub enum Verb {
     Adopt(Adopt),
     /// Show one VM.
     #[command(
-        visible_alias = "show",
         after_help = "Example:\n  novacron vm get web -o manifest > web.yaml    # a file for `novacron apply -f`"
     )]
     Get {
@@ -123,7 +122,6 @@ pub enum Verb {
         project: Project,
     },
     /// List VMs.
-    #[command(visible_alias = "ls")]
     List(List),
     /// Show every field of a VM, and its last operations.
     Describe {
@@ -349,10 +347,7 @@ pub enum Verb {
     ///
     /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted
     /// VMs are deleted too. `vm undelete` brings a VM back for up to a day, unless it was rented.
-    #[command(
-        visible_alias = "rm",
-        after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"
-    )]
+    #[command(after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run")]
     Delete(Delete),
     /// Bring back a VM that was deleted within the last day, with its disks, snapshots and MAC addresses.
     #[command(

@@ -36,10 +36,8 @@ pub enum Verb {
         ip: Option<Ipv4Addr>,
     },
     /// Show one external address.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// List external addresses.
-    #[command(visible_alias = "ls")]
     List(List),
     /// Lead an external address to another VM, or to none.
     #[command(
@@ -57,7 +55,6 @@ pub enum Verb {
         no_vm: bool,
     },
     /// Return an external address to its pool.
-    #[command(visible_alias = "rm")]
     Delete(Delete),
     /// Manage address pools, the ranges of the existing network from which projects take addresses.
     #[command(subcommand)]

@@ -44,10 +44,8 @@ pub enum Verb {
         rule: Rule,
     },
     /// Show one firewall, and the VMs that it selects.
-    #[command(visible_alias = "show")]
     Get(Target),
     /// List firewalls.
-    #[command(visible_alias = "ls")]
     List(List),
     /// Change a firewall. Each option replaces all of its old values. Open connections continue.
     #[command(
@@ -61,7 +59,6 @@ pub enum Verb {
         rule: Rule,
     },
     /// Delete a firewall. VMs that no other firewall selects then accept everything.
-    #[command(visible_alias = "rm")]
     Delete(Delete),
 }
 

@@ -35,10 +35,8 @@ pub enum Verb {
         quotas: Vec<(String, Option<u32>)>,
     },
     /// List address pools.
-    #[command(visible_alias = "ls")]
     List,
     /// Delete an address pool of which no address is taken.
-    #[command(visible_alias = "rm")]
     Delete {
         /// The name of the pool.
         name: String,
