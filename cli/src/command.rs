@@ -131,8 +131,8 @@ pub enum Command {
     /// Show, back up and change the cluster and its nodes.
     #[command(subcommand)]
     Cluster(cluster::Verb),
-    /// The same as `cluster status`.
-    #[command(hide = true)]
+    /// `node list`, which is the same as `cluster status`.
+    #[command(skip)]
     Status,
     /// Show and change settings of the running cluster.
     #[command(subcommand)]

@@ -12,6 +12,7 @@ use crate::{bare_size, grammar, help};
 
 /// Nouns with verbs that other tools have for them, and the commands to use instead.
 const OTHER_VERBS: &[(&str, &[&str], &str)] = &[
+    ("novacron", &["status"], "cluster status"),
     ("vm", &["edit", "set", "resize"], "vm update NAME"),
     ("vm", &["snapshot", "snapshots"], "snapshot create VM"),
     ("vm", &["backup"], "backup create VM"),
@@ -85,7 +86,8 @@ fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {
 
 /// Returns the command to use for a verb that the noun in `usage` lacks.
 fn other_command(program: &Command, usage: &str, verb: &str) -> Option<String> {
-    let noun = usage.split_whitespace().find_map(|word| program.find_subcommand(word))?;
+    let noun = usage.split_whitespace().find_map(|word| program.find_subcommand(word));
+    let noun = noun.unwrap_or(program);
     let name = noun.get_name();
 
     if let Some((.., instead)) =

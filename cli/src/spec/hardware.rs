@@ -19,12 +19,7 @@ pub(super) struct HardwareFlags {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3), help_heading = "Hardware")]
     hardware_version: Option<u32>,
     /// QEMU's machine type, such as pc-q35-7.2. Default: the newest that all hosts have; Windows keeps its first one.
-    #[arg(
-        long = "qemu-machine",
-        alias = "machine-type",
-        value_name = "TYPE",
-        help_heading = "Hardware"
-    )]
+    #[arg(long = "qemu-machine", value_name = "TYPE", help_heading = "Hardware")]
     machine_type: Option<String>,
     /// Devices of the host, such as `l40s=2`; repeat for more kinds. 0 removes a kind. See `host devices`.
     #[arg(long = "device", value_name = "KIND=N", value_parser = parse_devices, help_heading = "Hardware")]

@@ -35,12 +35,7 @@ pub(crate) struct RestoreFlags {
     #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
     /// QEMU's machine type; empty for the newest that all hosts have.
-    #[arg(
-        long = "qemu-machine",
-        alias = "machine-type",
-        value_name = "TYPE",
-        help_heading = "Hardware"
-    )]
+    #[arg(long = "qemu-machine", value_name = "TYPE", help_heading = "Hardware")]
     machine_type: Option<String>,
     /// Devices of the host, as in `vm create`. 0 removes a kind.
     #[arg(long = "device", value_name = "KIND=N", value_parser = parse_devices, help_heading = "Hardware")]

@@ -86,7 +86,7 @@ async fn commands_print_json_and_readable_output() {
     );
     check("event list --limit 1", &["TIME", "KIND", "NAME", "EVENT", "BY", "DETAILS"]);
     check("vm list -l tier!=gold", &["did you mean the label \"labels.tier\"?"]);
-    check("status", &["voters", "n1"]);
+    check("status", &["use 'novacron cluster status'"]);
     check("node list", &["voters", "n1"]);
     check("vm ssh db", &["novacron vm start db"]);
 

@@ -61,7 +61,6 @@ pub enum ImageVerb {
         project: Option<String>,
     },
     /// List the well-known images for `image create --from`, each with its SSH user.
-    #[command(alias = "catalog")]
     Catalogue(Mirrors),
     /// Delete an image that no VM uses.
     Delete {
