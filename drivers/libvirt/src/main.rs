@@ -136,6 +136,7 @@ fn run(options: Options) -> Result<()> {
             .await
     });
     runtime.spawn(LibvirtHost::clone(&host).run_background_tasks());
+    runtime.spawn(LibvirtHost::clone(&host).record_running_guests());
     runtime.spawn(LibvirtHost::clone(&host).receive_layers());
     runtime.spawn(LibvirtHost::clone(&host).save_tpms());
     runtime.spawn(LibvirtHost::clone(&host).replug_usb_devices());

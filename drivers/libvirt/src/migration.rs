@@ -158,6 +158,7 @@ impl CallContext {
         if !outgoing.offline {
             self.live_disks().repair_layers(vm, &mut record, &domain)?;
             crate::network::address::store_leases(&domain);
+            self.stores().expect_target(&domain)?;
         }
         self.merges().cancel_merges_for_migration(vm, &domain)?;
         self.firmware().save_tpm(vm)?;
@@ -264,7 +265,12 @@ impl CallContext {
             self.stop_sending_disks(vm, &domain, &mut record)
         } else if domain.is_active().map_err(|error| self.libvirt().failed(&error))? {
             record.end_sending();
-            self.records.write(vm, &record)
+            self.records.write(vm, &record)?;
+
+            if let Err(error) = self.stores().record_guest(&domain) {
+                tracing::warn!(%vm, %error, "cannot check that the guest's Ceph clients are recorded");
+            }
+            Ok(())
         } else {
             Ok(())
         }

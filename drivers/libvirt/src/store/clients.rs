@@ -5,11 +5,12 @@
 //! on it since, because that takes the end of the instance, of the host's lease or of the volume's attachment. Claims
 //! are lines in a file of the instance. Losing it is safe.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use domain::{disk::Layer, id::VmId};
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use plumbing::{Durability, Replacement};
+use virt::domain::Domain;
 
 use super::{
     DiskStore,
@@ -17,7 +18,12 @@ use super::{
     path::DiskPath,
     rbd::{self, Rbd},
 };
-use crate::{context::Stores, disk::reconcile::remove_synced, libvirt::error::io};
+use crate::{
+    context::Stores,
+    disk::reconcile::remove_synced,
+    host::{CallContext, LibvirtHost},
+    libvirt::{error::io, live},
+};
 
 /// A host's knowledge of the last guest on a disk.
 #[derive(Clone, Copy)]
@@ -33,7 +39,7 @@ pub(super) struct History {
 #[derive(Clone, Copy)]
 pub(crate) enum Opened {
     Now,
-    /// Its client is recorded, unless a call was interrupted or an older driver has started it.
+    /// Its client is recorded, unless a call was interrupted or 0.1.0 has started the guest.
     Earlier,
 }
 
@@ -140,6 +146,19 @@ impl Stores<'_> {
         Ok(())
     }
 
+    /// Prepares for a migration of this guest. The target records its QEMU only when it resumes the guest.
+    pub(crate) fn expect_target(&self, domain: &Domain) -> Result<(), DriverError> {
+        for path in live::storage(domain)?.iter().filter(|path| has_ledger(path)) {
+            self.rbd(path)?.expect_writer(path)?;
+        }
+        Ok(())
+    }
+
+    /// Records the clients of a guest that has been running, if its ledgers are not complete.
+    pub(crate) fn record_guest(&self, domain: &Domain) -> Result<(), DriverError> {
+        self.record_qemu(&live::storage(domain)?, Opened::Earlier)
+    }
+
     /// Records QEMU's clients, so that the next start on any host can cut them off. A paused guest waits for this, so
     /// all disks are begun at once.
     pub(crate) fn record_qemu(
@@ -162,5 +181,43 @@ impl Stores<'_> {
                 |_| DriverError::new(ErrorKind::Ambiguous, "a ledger's thread has panicked");
             threads.into_iter().try_for_each(|thread| thread.join().map_err(panicked)?)
         })
+    }
+}
+
+impl LibvirtHost {
+    /// Completes the ledgers of the guests that ran before this process.
+    pub(crate) async fn record_running_guests(self) {
+        const RETRY_DELAY: Duration = Duration::from_secs(15);
+        if !self.host.pools.has_ceph() {
+            return;
+        }
+
+        // One at a time, so that a silent Ceph takes only one of the permits for changes.
+        let mut pending = self.host.records.ids();
+        while !pending.is_empty() {
+            for vm in std::mem::take(&mut pending) {
+                if let Err(error) = self.with_lock(vm, move |ctx| ctx.record_if_running(vm)).await {
+                    tracing::warn!(%vm, %error, "cannot record the guest's Ceph clients yet");
+                    pending.push(vm);
+                }
+            }
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+}
+
+impl CallContext {
+    fn record_if_running(&self, vm: VmId) -> Result<(), DriverError> {
+        let Some(record) = self.records.read(vm)? else { return Ok(()) };
+        // A start or a migration records the guest when it ends.
+        if record.foreign || record.starting || record.sending || record.receiving {
+            return Ok(());
+        }
+
+        let Some(domain) = self.libvirt().find_domain(vm)? else { return Ok(()) };
+        if domain.is_active().map_err(|error| self.libvirt().failed(&error))? {
+            self.stores().record_guest(&domain)?;
+        }
+        Ok(())
     }
 }

@@ -196,6 +196,10 @@ impl Pools {
         san.map(Some).ok_or_else(|| unavailable(format!("the host has no pool with {path}")))
     }
 
+    pub(crate) fn has_ceph(&self) -> bool {
+        self.all.values().any(|pool| pool.ceph.is_some())
+    }
+
     pub(crate) fn has_san(&self) -> bool {
         self.all.values().any(|pool| pool.san.is_some())
     }

@@ -120,6 +120,10 @@ impl DiskStore for Rbd {
         self.resize_image(&image, bytes, shrinks.then_some("--allow-shrink"))
     }
 
+    fn reserve(&self, disk: &Disk, _: u64) -> Result<(), DriverError> {
+        self.expect_writer(&disk.first)
+    }
+
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
         let (image, snapshot) = self.find(disk, state)?;
         self.content(&image, snapshot)
