@@ -68,7 +68,6 @@ impl GuardProcess {
 impl Guard for GuardProcess {
     async fn renew(&self, renewal: Renewal) -> Result<FencingLevel, DriverError> {
         let response = self.send(Request::Hold(renewal)).await?;
-        // An older guard has no watchdog and reports no level.
         Ok(if response == FencingLevel::Watchdog.as_str() {
             FencingLevel::Watchdog
         } else {

@@ -150,7 +150,7 @@ impl LaunchSpec {
         })
     }
 
-    /// The MAC address of a NIC. Derived from the VM's id if the node is too old to send addresses.
+    /// The MAC address of a NIC. Derived from the VM's id if `macs` has none.
     #[must_use]
     pub fn mac(&self, nic: u8) -> Mac {
         let given = self.macs.get(usize::from(nic)).copied();

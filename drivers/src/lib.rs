@@ -143,8 +143,8 @@ pub trait Driver: Send + Sync + 'static {
         Ok(DiskUsage::default())
     }
 
-    /// Removes all of a deleted VM's disks from the pool with this name and identity. Since protocol 6, only a driver
-    /// that lacks [`Capability::Disks`] gets this call; the others get [`Reconfigure::remove_volume`].
+    /// Removes all of a deleted VM's disks from the pool with this name and identity. Only a driver that lacks
+    /// [`Capability::Disks`] gets this call; the others get [`Reconfigure::remove_volume`].
     async fn discard(&self, _: VmId, _: Fence, pool: &Name, _: PoolId) -> Result<(), DriverError> {
         Err(DriverError::new(ErrorKind::Permanent, format!("the driver has no pool {pool}")))
     }

@@ -130,8 +130,8 @@ fn read_disks(order: &pb::Order) -> Result<DesiredDisks, DriverError> {
     Ok(disks)
 }
 
-/// Encodes a `LaunchSpec`, which the protocol calls `Order`. Clears the fields that no driver needs, because an older
-/// driver rejects unknown fields.
+/// Encodes a `LaunchSpec`, which the protocol calls `Order`. Clears the fields that no driver needs, so that they
+/// can grow: a driver outlives the upgrade of its node, and rejects unknown fields.
 fn write_launch(launch: &LaunchSpec) -> pb::Order {
     let spec = VmSpec {
         labels: Labels::new(),

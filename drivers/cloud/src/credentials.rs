@@ -40,7 +40,7 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// The field that names the way to log in. It exists only for the ways that nodes of protocol 5 lack.
+    /// The field that names the way to log in. A permanent key has none.
     pub const LOGIN: &str = "login";
     /// The value of [`Credentials::LOGIN`] for the role of the node's own machine.
     pub const NODE_ROLE: &str = "node-role";

@@ -32,8 +32,8 @@ const DEFAULT_METADATA_URL: &str = "http://169.254.169.254";
 const FILE_TIMEOUT: Duration = Duration::from_secs(5);
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-/// Encodes a login as JSON in the field [`Credentials::LOGIN`]. Its secrets are in no other field, so a node of an
-/// older release cannot log in with them as another identity.
+/// Encodes a login as JSON in the field [`Credentials::LOGIN`]. Its secrets are in no other field, so they cannot be
+/// taken for a permanent key of another identity.
 pub(crate) fn to_field(login: &impl Serialize) -> (String, Secret) {
     (Credentials::LOGIN.to_owned(), Secret::new(serde_json::to_string(login).unwrap_or_default()))
 }

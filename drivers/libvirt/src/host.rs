@@ -268,21 +268,6 @@ impl Driver for LibvirtHost {
         self.run_read_only(CallContext::disk_usage).await
     }
 
-    async fn discard(
-        &self,
-        vm: VmId,
-        fence: Fence,
-        pool: &Name,
-        identity: PoolId,
-    ) -> Result<(), DriverError> {
-        let pool = pool.clone();
-        self.with_lock(vm, move |ctx| {
-            ctx.records.claim(vm, fence)?;
-            ctx.pools.discard(&pool, identity, vm)
-        })
-        .await
-    }
-
     fn changes(&self) -> broadcast::Receiver<VmId> {
         self.host.events.changes.subscribe()
     }

@@ -21,19 +21,8 @@ use crate::{
     store::disk::Disk,
 };
 
-/// The newest record version that this driver supports. The first release rejects unknown fields, so a record states
-/// its version only if it has a newer field:
-///
-/// | version | new |
-/// |---|---|
-/// | 1, absent | the fields of the first release |
-/// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
-/// | 3 | `HoldReason::Repair` |
-/// | 4 | `starting` |
-/// | 5 | `HoldReason::Stream`, `EndReason::HandedOver` |
-/// | 6 | `HoldReason::Snapshot`, `MergeWork::horizon` |
-/// | 7 | `is_growing` |
-/// | 8 | `HoldReason::Memory` |
+/// The version of the records that this driver writes. It reads all earlier ones. Raise it with a new field or variant,
+/// so that the previous release says why it cannot read the record.
 const VERSION: u32 = 8;
 
 /// State of an instance that is kept independently of libvirt.
@@ -229,31 +218,7 @@ impl Records {
     pub(crate) fn write(&self, id: VmId, record: &Record) -> Result<(), DriverError> {
         let path = self.path(id);
         let temporary = path.with_extension("tmp");
-        let is_streamed =
-            record.held == Some(HoldReason::Stream) || record.ended == Some(EndReason::HandedOver);
-        let has_newer_fields = record.blank
-            || record.is_growing
-            || is_streamed
-            || record.starting
-            || record.foreign
-            || record.network.is_some()
-            || record.changes > 0
-            || record.frozen > Layer::FIRST
-            || record.stacks.is_some()
-            || record.held.is_some();
-        let is_repair = matches!(record.held, Some(HoldReason::Repair(_)));
-        let is_on_ceph = matches!(record.held, Some(HoldReason::Snapshot(_)))
-            || record.stacks.as_ref().is_some_and(|work| work.horizon.is_some());
-        let version = match (record.starting, is_repair) {
-            _ if matches!(record.held, Some(HoldReason::Memory(..))) => 8,
-            _ if record.is_growing => 7,
-            _ if is_on_ceph => 6,
-            _ if is_streamed => 5,
-            (true, _) => 4,
-            (false, true) => 3,
-            (false, false) => 2,
-        };
-        let record = Record { version: has_newer_fields.then_some(version), ..record.clone() };
+        let record = Record { version: Some(VERSION), ..record.clone() };
         let text = serde_json::to_vec(&record).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the record of {id}: {error}"))
         })?;

@@ -68,17 +68,8 @@ impl Service for DriverService {
         Ok(Response::new(write_observation(&seen)))
     }
 
-    async fn observe_all(
-        &self,
-        request: Request<pb::ObserveAllRequest>,
-    ) -> Reply<pb::Observations> {
+    async fn observe_all(&self, _: Request<pb::ObserveAllRequest>) -> Reply<pb::Observations> {
         let seen = self.0.observe_all().await?;
-        // An older node would treat an unlisted instance as absent.
-        if let Some(error) = seen.errors.values().next()
-            && !request.get_ref().knows_unseen
-        {
-            return Err(error.clone().into());
-        }
         let unseen = seen.errors.into_iter().map(|(vm, error)| {
             let kind = error.kind.as_str().to_owned();
             pb::Unseen { vm: vm.to_string(), kind, message: error.message }

@@ -267,7 +267,7 @@ mod tests {
         ] {
             let actual = match read(&format!("[default]\n{profile}"), "") {
                 Ok(read) => {
-                    // A node of an older release would use the key without the role.
+                    // The key must not be usable without the role.
                     assert_eq!(read.field(ACCESS_KEY_FIELD), "");
                     let login: Login = login::from_field(&read).unwrap().unwrap();
                     login.roles.into_iter().map(|role| role.arn).collect::<Vec<_>>().join(" ")

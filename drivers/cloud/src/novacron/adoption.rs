@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use client::{
-    Code, Error,
+    Error,
     v1::{self, snapshots_client::SnapshotsClient, volumes_client::VolumesClient},
 };
 use domain::limit::LABELS_MAX;
@@ -10,14 +10,6 @@ use drivers::DriverError;
 
 use super::{PAGE_SIZE, RemoteCluster, failure::CallKind, vm};
 use crate::{Adoption, AdoptionInfo, Key};
-
-/// Turns `Unimplemented`, from a cluster of an older release, into an empty result.
-fn default_if_unimplemented<T: Default>(response: Result<T, Error>) -> Result<T, Error> {
-    match response {
-        Err(error) if error.code() == Some(Code::Unimplemented) => Ok(T::default()),
-        response => response,
-    }
-}
 
 /// Lists the spec's features that the adopted VM would not show, and the obstacles to adoption.
 fn adoption_info(spec: &v1::VmSpec) -> AdoptionInfo {
@@ -68,7 +60,7 @@ impl RemoteCluster {
             };
             format!("volume {}: {end}", volume.name)
         };
-        Ok(default_if_unimplemented(found)?.volumes.into_iter().map(describe).collect())
+        Ok(found?.volumes.into_iter().map(describe).collect())
     }
 
     async fn has_snapshots(&self, vm: &str) -> Result<bool, Error> {
@@ -87,7 +79,7 @@ impl RemoteCluster {
                 SnapshotsClient::new(channel).list_snapshots(request).await
             })
             .await;
-        Ok(!default_if_unimplemented(found)?.snapshots.is_empty())
+        Ok(!found?.snapshots.is_empty())
     }
 }
 

@@ -25,7 +25,7 @@ use domain::{
 };
 use drivers::{Blocks, DriverError, Part};
 use futures_util::{
-    FutureExt, StreamExt, TryStreamExt,
+    FutureExt, StreamExt,
     stream::{self, BoxStream},
 };
 
@@ -62,10 +62,10 @@ pub enum PeerError {
 
 impl From<Error> for PeerError {
     fn from(error: Error) -> PeerError {
-        let Error::Refused(status) = &error else { return PeerError::Transient(error.to_string()) };
-        if status.code() == client::Code::Unimplemented {
-            return PeerError::Refused("its release cannot receive VMs; upgrade it".to_owned());
+        if !matches!(error, Error::Refused(_)) {
+            return PeerError::Transient(error.to_string());
         }
+
         let others = error.violations().into_iter().skip(1);
         let text =
             others.fold(error.to_string(), |text, (field, it)| format!("{text}; {field}: {it}"));
@@ -148,24 +148,10 @@ impl PeerCluster {
             let response = self.client.call(request, async |channel, request| {
                 RemoteMigrationsClient::new(channel).check_terms(request).await
             });
-            let contested = match response.await {
-                Err(Error::Refused(status)) if status.code() == client::Code::Unimplemented => {
-                    return self.each_vm(terms.iter().map(|(id, _)| *id).collect()).await;
-                }
-                response => response?.vms.into_iter(),
-            };
+            let contested = response.await?.vms.into_iter();
             vms.extend(contested.filter_map(|(id, vm)| Some((id.parse().ok()?, read_vm(vm)))));
         }
         Ok(vms)
-    }
-
-    /// Asks a cluster of protocol 6 about one VM at a time.
-    async fn each_vm(&self, ids: Vec<VmId>) -> Result<BTreeMap<VmId, PeerVm>, PeerError> {
-        const CALLS_MAX: usize = 8;
-        let ask = async |id| Ok::<_, PeerError>(self.vm(id).await?.map(|vm| (id, vm)));
-        let calls: Vec<_> = ids.into_iter().map(|id| ask(id).boxed()).collect();
-        let found: Vec<_> = stream::iter(calls).buffered(CALLS_MAX).try_collect().await?;
-        Ok(found.into_iter().flatten().collect())
     }
 
     /// Sends an order. With `is_dry_run` the cluster only checks it.
@@ -175,22 +161,15 @@ impl PeerCluster {
         order: &Order,
         is_dry_run: bool,
     ) -> Result<(), PeerError> {
-        // A target of protocol 6 would refuse this field in the JSON.
-        let (mut order, mut rebuilt_from) = (order.clone(), String::new());
-        if let Order::Offer(offer) = &mut order {
-            rebuilt_from.extend(offer.rebuilt_from.take().map(|name| name.to_string()));
-        }
         let order =
-            serde_json::to_string(&order).map_err(|it| PeerError::Refused(it.to_string()))?;
-        let mutation = Some(v1::Mutation { validate_only: is_dry_run, ..Default::default() });
-        let (project, vm) = (self.project.clone(), vm.to_string());
+            serde_json::to_string(order).map_err(|error| PeerError::Refused(error.to_string()))?;
         let request = v1::SendOrderRequest {
-            mutation,
-            project,
-            vm,
+            mutation: Some(v1::Mutation { validate_only: is_dry_run, ..Default::default() }),
+            project: self.project.clone(),
+            vm: vm.to_string(),
             term: term.as_u64(),
             order,
-            rebuilt_from,
+            ..Default::default()
         };
         let response = self.client.call(request, async |channel, request| {
             RemoteMigrationsClient::new(channel).send_order(request).await

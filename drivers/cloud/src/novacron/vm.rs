@@ -129,7 +129,7 @@ mod tests {
             let wanted = MachineRequest { labels, ..wanted() };
             let spec = spec(&wanted).unwrap();
             assert!(spec.labels.len() <= LABELS_MAX);
-            // An older cluster does not know these fields, and a newer one would act on them.
+            // The other cluster would act on these fields.
             assert!(spec.until.is_empty() && spec.placement.is_none());
             assert_eq!((spec.vcpus, spec.memory_mib, spec.root_disk_mib), (2, 4096, 20_480));
             let vm = v1::Vm {

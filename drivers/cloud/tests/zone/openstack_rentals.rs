@@ -338,7 +338,7 @@ async fn copy_of_a_server_is_foreign_and_a_renamed_server_is_still_found() {
     assert_eq!(mock.fields("servers", "id"), json!(["1", "copy"]));
 
     mock.world().all("servers")[0]["name"] = "renamed".into();
-    // Before protocol 6 the cluster has not recorded the id.
+    // The cluster may not have recorded the id yet.
     for (id, is_released) in [(None, false), (Some("1".to_owned()), true)] {
         let node = mock.driver(&Options::default());
         node.expect_machines([(order.vm, ExpectedMachine { since: order.fence, id })].into());

@@ -24,13 +24,13 @@ pub(crate) struct Graphics {
 struct Listen {
     #[serde(rename = "@type")]
     kind: &'static str,
-    #[serde(rename = "@socket", skip_serializing_if = "Option::is_none")]
-    socket: Option<PathBuf>,
+    #[serde(rename = "@socket")]
+    socket: PathBuf,
 }
 
 impl Graphics {
-    /// A VNC display on this socket. `None`: libvirt chooses the path.
-    pub(crate) fn vnc(socket: Option<PathBuf>) -> Graphics {
+    /// A VNC display on this socket.
+    pub(crate) fn vnc(socket: PathBuf) -> Graphics {
         Graphics { kind: "vnc", share: "ignore", listen: Listen { kind: "socket", socket } }
     }
 }

@@ -72,9 +72,7 @@ impl CallContext {
     ) -> Result<u64, DriverError> {
         let target = TargetPaths::from_json(&outgoing.target.definition)?;
         let attached = live::disks(domain)?;
-        let Some(mailbox) = target.mailbox().map(Path::to_owned) else {
-            return self.check_has_no_layers(&attached).map(|()| 0);
-        };
+        let mailbox = target.mailbox()?.to_owned();
         let Some(transfer) = self.list_layers(&target.local_disks(), &attached)? else {
             return Ok(0);
         };
@@ -142,18 +140,6 @@ impl CallContext {
             .filter(|file| disk::is_own_disk(file) || volume::is_volume(file))
             .map(|file| Disk::from_first_file(layer::split_path(file).0))
             .collect()
-    }
-
-    /// Fails if the VM has more on this host than the top layers, which is all that an older target receives.
-    fn check_has_no_layers(&self, attached: &[AttachedDisk]) -> Result<(), DriverError> {
-        for disk in self.attached_local_disks(attached) {
-            if volume::is_volume(&disk.first) || disk.stack()?.top() != Some(Layer::FIRST) {
-                let message = "the target host's driver is too old to receive snapshots, clones or volumes that \
-                               are on the host; upgrade it, or choose another host";
-                return Err(DriverError::new(ErrorKind::Conflict, message));
-            }
-        }
-        Ok(())
     }
 
     /// Lists the layers of the disks that the target expects, attached or not. `None` if the empty disks that the

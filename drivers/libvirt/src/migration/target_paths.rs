@@ -33,8 +33,7 @@ pub(crate) struct TargetPaths {
     fence: u64,
     kernel: Option<PathBuf>,
     initrd: Option<PathBuf>,
-    /// Disks by name, then the seed, the volumes, the CDs, the VNC socket and the mailbox for layers. The last two are in this
-    /// list because an older driver would reject a new field, but ignores an extra disk.
+    /// Disks by name, then the seed, the volumes, the CDs, the VNC socket and the mailbox for layers.
     disks: Vec<DiskPath>,
     console_socket: PathBuf,
     console_log: PathBuf,
@@ -98,15 +97,15 @@ impl TargetPaths {
         self.disks.iter().filter_map(DiskPath::as_path)
     }
 
-    /// `None` if the target's driver is too old to receive layers.
-    pub(super) fn mailbox(&self) -> Option<&Path> {
-        self.paths().find(|path| path.ends_with(MAILBOX))
+    pub(super) fn mailbox(&self) -> Result<&Path, DriverError> {
+        let mailbox = self.paths().find(|path| path.ends_with(MAILBOX));
+        mailbox.ok_or_else(|| protocol_error(&"the target host names no mailbox"))
     }
 
     /// The first file of each disk that is on the target's host, relative to its driver's state directory.
     pub(super) fn local_disks(&self) -> Vec<PathBuf> {
         // The mailbox is `STATE/incoming/VM/mailbox`.
-        let state = self.mailbox().and_then(|mailbox| mailbox.ancestors().nth(3));
+        let state = self.mailbox().ok().and_then(|mailbox| mailbox.ancestors().nth(3));
         let local = self.paths().filter_map(|path| path.strip_prefix(state?).ok());
         local
             .filter(|path| disk::is_own_disk(path) || volume::is_volume(path))
@@ -236,11 +235,11 @@ impl TargetPaths {
         Ok(with_target_path)
     }
 
-    /// Builds a new `<graphics>` element, because libvirt writes it in several forms. If an older target gave no
-    /// socket, libvirt chooses one.
+    /// Builds a new `<graphics>` element, because libvirt writes it in several forms.
     fn screen(&self) -> Result<String, DriverError> {
         let socket = self.paths().rfind(|path| xml::is_screen_socket(path));
-        let screen = Graphics::vnc(socket.map(Path::to_owned));
+        let socket = socket.ok_or_else(|| protocol_error(&"the target host expects no screen"))?;
+        let screen = Graphics::vnc(socket.to_owned());
         quick_xml::se::to_string(&screen).map_err(|error| protocol_error(&error))
     }
 
@@ -306,8 +305,6 @@ mod tests {
             "/s/incoming/1/mailbox",
         ];
         check(&disks, &["bodies/1/root.qcow2", "volumes/8.2/disk.qcow2"]);
-        // An older driver has no mailbox.
-        check(&disks[..5], &[]);
     }
 
     /// In particular the CPU model stays, even if new guests get another one.
@@ -351,10 +348,6 @@ mod tests {
             <video/></devices></domain>";
         assert_eq!(paths.apply(live).unwrap(), expected);
         assert_eq!(TargetPaths::from_json(&paths.to_json().unwrap()).unwrap(), paths);
-        // An older driver expects no screen.
-        let older = TargetPaths { disks: paths.disks[..2].to_vec(), ..paths.clone() };
-        let expected = expected.replace(" socket=\"/there/qemu/screen\"", "");
-        assert_eq!(older.apply(live).unwrap(), expected);
         // After a volume was detached, the next volume does not get its path.
         let disks = ["/p/vms/1/root.qcow2", "/p/volumes/7/disk.qcow2", "/p/volumes/8/disk.qcow2"];
         let pooled = TargetPaths { disks: disks.map(DiskPath::from).into(), ..paths.clone() };

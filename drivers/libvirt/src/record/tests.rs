@@ -1,7 +1,5 @@
 //! Tests of the instance records.
 
-use std::collections::BTreeMap;
-
 use super::*;
 
 #[test]
@@ -58,37 +56,6 @@ fn a_record_of_a_newer_driver_is_refused_and_older_ones_are_read() {
                 assert!(found && error.kind == ErrorKind::Permanent, "{text}: {error}");
             }
         }
-    }
-}
-
-#[test]
-fn the_first_release_reads_the_record_of_an_instance_that_was_started() {
-    const KNOWN: [&str; 10] = [
-        "fence",
-        "generation",
-        "starts",
-        "reboots",
-        "ended",
-        "released",
-        "receiving",
-        "sending",
-        "at_rest",
-        "process",
-    ];
-    let directory = tempfile::tempdir().unwrap();
-    let (id, records) = (VmId::from_u128(7), Records::open(directory.path()).unwrap());
-    let rows: [(_, _, &[&str]); 3] = [
-        (false, None, &[]),
-        (true, None, &["blank", "version"]),
-        (false, Some("web".to_owned()), &["network", "version"]),
-    ];
-    for (blank, network, unknown) in rows {
-        records.write(id, &Record { blank, network, ..Record::default() }).unwrap();
-        let text = std::fs::read(records.path(id)).unwrap();
-        let mut fields: BTreeMap<String, serde_json::Value> =
-            serde_json::from_slice(&text).unwrap();
-        assert!(KNOWN.iter().all(|known| fields.remove(*known).is_some()));
-        assert!(fields.keys().eq(unknown), "{fields:?}");
     }
 }
 

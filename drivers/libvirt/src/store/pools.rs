@@ -12,7 +12,7 @@ use anyhow::ensure;
 use domain::{
     disk::DiskOwner,
     host::FileSystemUsage,
-    id::{PoolId, VmId},
+    id::PoolId,
     name::Name,
     pool::{PoolKind, PoolState},
 };
@@ -253,30 +253,6 @@ impl Pools {
             DriverError::new(ErrorKind::Protocol, format!("the request has no id for pool {name}"))
         })?;
         self.copy_directory((name, id), DiskOwner::Vm(launch.vm), launch.disks.copy).map(Some)
-    }
-
-    /// Removes all copies of a VM's disks from a directory, as protocols 4 and 5 expect.
-    pub(crate) fn discard(&self, name: &Name, id: PoolId, vm: VmId) -> Result<(), DriverError> {
-        let Location::Directory(root) = self.verified(name, id)? else {
-            return Err(unavailable(format!(
-                "pool {name} needs protocol 6; finish the cluster's upgrade"
-            )));
-        };
-        let first = pool::vm_directory(root, vm, 0);
-        let copies = match std::fs::read_dir(first.parent().unwrap_or(&first)) {
-            Err(error) if error.kind() == Io::NotFound => return Ok(()),
-            copies => copies.map_err(io("the VM's disks"))?,
-        };
-        for copy in copies {
-            let path = copy.map_err(io("the VM's disks"))?.path();
-            let number = path.extension().unwrap_or_default().to_string_lossy();
-            if path == first
-                || (path.with_extension("") == first && super::names::is_copy_number(&number))
-            {
-                std::fs::remove_dir_all(path).map_err(io("the VM's disks"))?;
-            }
-        }
-        Ok(())
     }
 }
 

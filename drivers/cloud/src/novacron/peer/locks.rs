@@ -1,4 +1,4 @@
-//! The locks of a site lease. They are ordinary locks, so a witness can run any release.
+//! The locks of a site lease. To the witness they are ordinary locks.
 
 use client::v1::{self, locks_client::LocksClient};
 use domain::{Fence, Revision, name::Name};

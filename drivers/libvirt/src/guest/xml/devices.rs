@@ -153,7 +153,7 @@ impl Devices {
                 target: ChannelTarget { kind: "virtio", name: agent::PORT },
             },
             tpm: launch.spec.tpm.then(Tpm::emulated),
-            graphics: Graphics::vnc(Some(screen_socket(&files.directory))),
+            graphics: Graphics::vnc(screen_socket(&files.directory)),
             video: Video::vga(),
             input: Input::tablet(),
             // pvpanic, through which a guest reports a kernel panic.
