@@ -94,14 +94,12 @@ impl BackupProgram {
         observed: &mut Option<Observation>,
     ) -> Result<Output, Failure> {
         let directory = self.temporary_directory().await?;
-        let (work_directory, cache_directory) =
-            (directory.path().to_owned(), Some(self.work_directory.join("cache")));
         let job = Job {
             store,
             task,
-            work_directory,
+            work_directory: directory.path().to_owned(),
             bandwidth_mib_s,
-            cache_directory,
+            cache_directory: self.work_directory.join("cache"),
             observe: true,
             disk_keys,
         };

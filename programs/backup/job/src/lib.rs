@@ -44,11 +44,9 @@ pub struct Job {
     pub work_directory: PathBuf,
     /// The limit for traffic with the store, MiB per second. 0: none.
     pub bandwidth_mib_s: u32,
-    /// Keeps the stores' index and snapshot files between jobs. `None`: `cache` in the work directory.
-    #[serde(default)]
-    pub cache_directory: Option<PathBuf>,
-    /// Whether the node understands [`Message::Observed`]. Until it restarts, a node of protocol 6 runs the new program.
-    #[serde(default)]
+    /// Keeps the stores' index and snapshot files between jobs.
+    pub cache_directory: PathBuf,
+    /// Always true. Nodes of 0.2.0 send it, and their program sends [`Message::Observed`] only if it is set.
     pub observe: bool,
     /// The keys of the task's encrypted disks.
     #[serde(default, skip_serializing_if = "disk_key::Keys::is_empty")]
@@ -68,7 +66,6 @@ pub struct StoreAccess {
     /// Whether the program must never delete or overwrite a file.
     pub append_only: bool,
     /// See [`Observation::DamagedFiles`]. Backups write their data again, checks read them, and prunes remove them.
-    #[serde(default)]
     pub damaged_files: BTreeSet<String>,
     /// S3: read the versions of the files that were current at this time, and change none. Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -229,7 +226,7 @@ pub enum Message {
         /// The bytes of the whole job. 0: unknown.
         total_bytes: u64,
     },
-    /// Sent before the result, if [`Job::observe`] is set.
+    /// Sent before the result.
     Observed(Observation),
     /// The job succeeded.
     Succeeded(Output),

@@ -30,11 +30,18 @@ use crate::{
 };
 
 pub fn run(job: Job) -> Result<Output> {
-    let Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe, disk_keys } =
-        job;
+    let Job {
+        store,
+        task,
+        work_directory,
+        bandwidth_mib_s,
+        cache_directory,
+        disk_keys,
+        observe: _,
+    } = job;
     let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
-    let cache = cache_directory.unwrap_or_else(|| work_directory.join("cache"));
-    let open_cached = |access| open(access).map(|repository| repository.with_cache(&cache));
+    let open_cached =
+        |access| open(access).map(|repository| repository.with_cache(&cache_directory));
     let storage = || Storage::new(&store, &work_directory, bandwidth_mib_s);
 
     match &task {
@@ -44,8 +51,8 @@ pub fn run(job: Job) -> Result<Output> {
         Task::Open { create: false } => opened(&open(&store)?),
         Task::Save(save) => {
             priority::lower();
-            write(&open_cached(&store)?, observe, |it| {
-                save::run(it, save, &disk_keys, &work_directory)
+            write(&open_cached(&store)?, |repository| {
+                save::run(repository, save, &disk_keys, &work_directory)
             })
         }
         Task::Restore { backup, disks, files } => read(&open(&store)?, |it| {
@@ -56,14 +63,12 @@ pub fn run(job: Job) -> Result<Output> {
         Task::Prune => prune::run(&open(&store)?),
         Task::Check { read_percent } => {
             let findings = check::run(&open(&store)?, *read_percent)?;
-            if observe {
-                node::observe(Observation::DamagedFiles(findings.damaged_files));
-            }
+            node::observe(Observation::DamagedFiles(findings.damaged_files));
             Ok(Output::Checked { damaged: findings.damaged_backups, problems: findings.problems })
         }
-        Task::Copy { backup, from } => {
-            write(&open_cached(&store)?, observe, |it| copy::run(it, backup, || open_cached(from)))
-        }
+        Task::Copy { backup, from } => write(&open_cached(&store)?, |repository| {
+            copy::run(repository, backup, || open_cached(from))
+        }),
         Task::CheckLock => storage()?.check_lock().map(Output::Lock),
         Task::RenewLocks => match open(&store) {
             Ok(repository) => read(&repository, renew::run),
@@ -85,12 +90,11 @@ pub fn run(job: Job) -> Result<Output> {
 /// Runs a task that adds a backup, and reports the space that is left.
 fn write(
     repository: &Repository,
-    observe: bool,
     task: impl FnOnce(&Repository) -> Result<Output>,
 ) -> Result<Output> {
     let result = repository.locked(Mode::Shared, || task(repository));
     let is_full = result.is_err() && repository.storage.was_full();
-    if observe && (result.is_ok() || is_full) {
+    if result.is_ok() || is_full {
         let used_bytes = *repository.packed_bytes.lock();
         let free_bytes = repository.storage.free_bytes();
         node::observe(Observation::Space { used_bytes, free_bytes, is_full });

@@ -77,8 +77,7 @@ pub struct Link {
     pub prefixes: BTreeSet<Prefix>,
     /// The ports on which it listens, except on loopback and, for UDP, in the ephemeral range.
     pub ports: BTreeSet<(Protocol, u16)>,
-    /// Whether the process knows [`Request::Dial`]. That of 0.1.0 does not.
-    #[serde(default)]
+    /// Always true. A node of 0.2.0 sends [`Request::Dial`] only if it is set.
     pub dials: bool,
 }
 
@@ -98,7 +97,6 @@ pub struct Status {
     pub claims: BTreeSet<(Mac, IpAddr)>,
     /// The age of each rented machine's latest response, ms. The process probes it every 2 s. A machine is missing if
     /// it has not responded since its tunnel was opened.
-    #[serde(default)]
     pub machines_heard_ms: BTreeMap<Mac, u64>,
 }
 

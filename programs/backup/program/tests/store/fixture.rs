@@ -200,13 +200,12 @@ impl Fixture {
 
     pub fn job(&self, task: Task) -> Job {
         let (store, work_directory) = (self.store.clone(), self.work_directory());
-        let (bandwidth_mib_s, cache_directory) = (self.bandwidth_mib_s, Some(self.path("cache")));
         Job {
             store,
             task,
             work_directory,
-            bandwidth_mib_s,
-            cache_directory,
+            bandwidth_mib_s: self.bandwidth_mib_s,
+            cache_directory: self.path("cache"),
             observe: true,
             disk_keys: Default::default(),
         }
