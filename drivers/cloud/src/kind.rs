@@ -70,8 +70,11 @@ impl Kind {
 /// # Errors
 /// If the file is invalid. The message contains none of its values.
 pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, InputError> {
-    let text = decode_text(file)
-        .ok_or_else(|| InputError("the file is not text; save it as UTF-8".into()))?;
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(file);
+    if has_errors {
+        return Err(InputError("the file is not text; save it as UTF-8".into()));
+    }
+
     let text = text.replace("\r\n", "\n");
     match kind {
         Kind::Aws => aws::read(&text, profile),
@@ -119,21 +122,6 @@ pub fn open(
         Kind::Proxmox => proxmox::open(credentials, endpoint, region, options),
         Kind::NovaCron => novacron::open(credentials, endpoint, region),
         Kind::Simulator => simulated::open(credentials, endpoint, region),
-    }
-}
-
-/// Decodes UTF-8, or UTF-16 with a byte-order mark, and strips the mark.
-fn decode_text(file: &[u8]) -> Option<String> {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, rest) = bytes.as_chunks::<2>();
-        let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-        String::from_utf16(&units).ok().filter(|_| rest.is_empty())
-    };
-    match file {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] => String::from_utf8(rest.to_vec()).ok(),
-        whole => String::from_utf8(whole.to_vec()).ok(),
     }
 }
 

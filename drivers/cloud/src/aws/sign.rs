@@ -1,6 +1,6 @@
 //! AWS' Signature Version 4, for requests whose parameters are all in the body.
-
-use std::fmt::Write;
+//!
+//! `reqsign-aws-v4` signs only with the machine's clock, and these requests need AWS's time.
 
 use jiff::Timestamp;
 use reqwest::Url;
@@ -58,7 +58,7 @@ impl Signer<'_> {
             let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
             hmac::sign(&key, part.as_bytes()).as_ref().to_vec()
         });
-        hex(&signed)
+        hex::encode(signed)
     }
 }
 
@@ -69,14 +69,7 @@ fn host(url: &Url) -> String {
 }
 
 fn sha256_hex(text: &str) -> String {
-    hex(digest::digest(&digest::SHA256, text.as_bytes()).as_ref())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(digest::digest(&digest::SHA256, text.as_bytes()))
 }
 
 #[cfg(test)]

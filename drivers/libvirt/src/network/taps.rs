@@ -4,7 +4,6 @@
 
 use std::{
     collections::BTreeMap,
-    ffi::CString,
     path::PathBuf,
     time::{Duration, Instant},
 };
@@ -12,6 +11,7 @@ use std::{
 use domain::{id::VmId, vm::Mac};
 use drivers::{DriverError, ErrorKind};
 use net_protocol::{Client, Counters, Error};
+use nix::net::if_::if_nametoindex;
 use parking_lot::Mutex;
 use tokio::sync::broadcast::error::RecvError;
 use virt::domain::Domain;
@@ -141,13 +141,8 @@ impl Nics<'_> {
 
 /// A routed NIC's tap leaves this network namespace when it is attached. From then on `novacron-net` keeps it down
 /// unless its rules are installed.
-#[allow(unsafe_code, reason = "rustix needs a socket for this call")]
 fn may_be_unconnected(nic: &Nic) -> bool {
-    let exists = |name: CString| {
-        // SAFETY: the string ends with a NUL and outlives the call.
-        unsafe { libc::if_nametoindex(name.as_ptr()) != 0 }
-    };
-    nic.attachment.is_connected_by_driver() && CString::new(nic.mac.tap_name()).is_ok_and(exists)
+    nic.attachment.is_connected_by_driver() && if_nametoindex(nic.mac.tap_name().as_str()).is_ok()
 }
 
 fn attach_error(nic: &Nic, error: &Error) -> DriverError {

@@ -3,10 +3,11 @@
 //! Each limit is a table of nftables, whose name has the tap's index and the rate. A later tap can get the same name,
 //! but not the same index, so a table that is left over limits no other guest.
 
-use std::{collections::BTreeMap, ffi::CString, process::Command, time::Duration};
+use std::{collections::BTreeMap, process::Command, time::Duration};
 
 use domain::{limit::NFTABLES_MBIT_MAX, vm::Mac};
 use drivers::{DriverError, ErrorKind};
+use nix::net::if_::if_nametoindex;
 use virt::domain::Domain;
 
 use crate::{libvirt::live, network::interface::Attachment};
@@ -64,7 +65,7 @@ pub(super) fn apply(domain: &Domain, limits_mbit: &BTreeMap<Mac, u32>) -> Result
             continue;
         }
 
-        let tap_index = index_of(tap).ok_or_else(|| failure(&format!("{tap} is missing")))?;
+        let tap_index = if_nametoindex(tap).map_err(|_| failure(&format!("{tap} is missing")))?;
         own_taps.push(tap_index);
         wanted.extend(limit.map(|mbit| (Table { tap_index, mbit: *mbit }, tap.to_owned())));
     }
@@ -94,15 +95,7 @@ pub(super) fn apply(domain: &Domain, limits_mbit: &BTreeMap<Mac, u32>) -> Result
     if script.is_empty() { Ok(()) } else { nft(&script).map(drop) }
 }
 
-#[allow(unsafe_code, reason = "rustix needs a socket for this call")]
-fn index_of(device: &str) -> Option<u32> {
-    let name = CString::new(device).ok()?;
-    // SAFETY: the string ends with a NUL and outlives the call.
-    let index = unsafe { libc::if_nametoindex(name.as_ptr()) };
-    (index != 0).then_some(index)
-}
-
-#[allow(unsafe_code, reason = "rustix needs a socket for this call")]
+#[allow(unsafe_code, reason = "nix's wrapper does not report the call's errors")]
 fn is_missing(index: u32) -> bool {
     let mut name = [0; libc::IF_NAMESIZE];
     // SAFETY: the buffer has the size that the call requires.

@@ -214,9 +214,7 @@ fn header(blobs: &[PackedBlob]) -> Vec<u8> {
 
 /// `Id` gives its bytes only as text.
 fn raw(id: &Id) -> Vec<u8> {
-    let text = id.to_hex();
-    let pairs = (0..text.len()).step_by(2).map(|start| &text[start..start + 2]);
-    pairs.filter_map(|pair| u8::from_str_radix(pair, 16).ok()).collect()
+    hex::decode(id.to_hex().as_str()).unwrap_or_default()
 }
 
 fn stored_length(bytes: &[u8]) -> Result<u32> {
