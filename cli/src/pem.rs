@@ -5,7 +5,7 @@ use std::{io, path::Path};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use rustls::pki_types::{PrivateKeyDer, pem::PemObject};
 
-use crate::text::read_file;
+use crate::text::{decode, read_file};
 
 const BEGIN: &str = "-----BEGIN ";
 /// The first byte of every binary certificate, key or container.
@@ -55,18 +55,24 @@ pub fn read_private_key(path: &Path) -> io::Result<PrivateKeyDer<'static>> {
 
 fn read(path: &Path) -> io::Result<Contents> {
     let bytes = read_file(path)?;
-    let text = clean(&bytes);
+    let text = decode(&bytes);
+
+    // PEM may begin with a `0`, which is also the first byte of DER.
+    let is_pem = text.as_ref().is_ok_and(|text| text.contains(BEGIN));
+    if !is_pem && let Some(contents) = sequence_contents(&bytes) {
+        // PKCS #12 begins with its version, 3, and PKCS #7 with an object identifier.
+        return match contents {
+            [0x02, 0x01, 0x03, ..] => Err(io::Error::other(PKCS12)),
+            [0x06, ..] => Err(io::Error::other(PKCS7_DER)),
+            _ => Ok(Contents::Der(bytes)),
+        };
+    }
+
+    let text = text?;
     if text.contains("-----BEGIN PKCS7") {
         return Err(io::Error::other(PKCS7_PEM));
     }
-
-    // PKCS #12 begins with its version, 3, and PKCS #7 with an object identifier.
-    match sequence_contents(&bytes).filter(|_| !text.contains(BEGIN)) {
-        None => Ok(Contents::Pem(text)),
-        Some([0x02, 0x01, 0x03, ..]) => Err(io::Error::other(PKCS12)),
-        Some([0x06, ..]) => Err(io::Error::other(PKCS7_DER)),
-        Some(_) => Ok(Contents::Der(bytes)),
-    }
+    Ok(Contents::Pem(clean(&text)))
 }
 
 /// Returns the bytes after the tag and the length of an ASN.1 sequence.
@@ -76,11 +82,7 @@ fn sequence_contents(bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// Returns PEM without indentation, with each marker on a line of its own.
-fn clean(bytes: &[u8]) -> String {
-    // PEM is ASCII. Dropping all else decodes UTF-16 and removes byte-order marks, even in files that were joined.
-    let ascii = bytes.iter().filter(|byte| byte.is_ascii_graphic() || byte.is_ascii_whitespace());
-    let text: String = ascii.copied().map(char::from).collect();
-
+fn clean(text: &str) -> String {
     let text = text.replace(BEGIN, &format!("\n{BEGIN}"));
     let lines = text.split(['\r', '\n']).map(str::trim).filter(|line| !line.is_empty());
     lines.flat_map(|line| [line, "\n"]).collect()

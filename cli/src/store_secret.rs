@@ -1,7 +1,7 @@
 //! The password and the credentials of a backup store. They are never arguments, since all local users can read those.
 
 use std::{
-    io::{self, IsTerminal, Read},
+    io::{self, IsTerminal},
     path::{Path, PathBuf},
 };
 
@@ -100,9 +100,7 @@ fn read_ca_file(path: &Path) -> Result<String> {
 /// Reads a file that is not blank, or standard input for `-`.
 fn read_file(path: &Path) -> Result<String> {
     let read = if path.as_os_str() == "-" {
-        let mut bytes = Vec::new();
-        io::stdin().read_to_end(&mut bytes).context("cannot read standard input")?;
-        text::decode(&bytes).context(text::NOT_TEXT)?
+        text::read_standard_input()?
     } else {
         text::read_text(path).with_context(|| format!("cannot read {}", path.display()))?
     };

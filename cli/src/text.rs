@@ -7,6 +7,7 @@ use std::{
 };
 
 use anyhow::Context;
+use encoding_rs::UTF_8;
 
 /// The largest file that is read into memory, MiB.
 const FILE_MIB_MAX: u64 = 64;
@@ -32,40 +33,34 @@ pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
 /// # Errors
 /// If the file cannot be read or is not text.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    let not_text = || io::Error::new(io::ErrorKind::InvalidData, NOT_TEXT);
-    decode(&read_file(path)?).ok_or_else(not_text)
+    decode(&read_file(path)?)
+}
+
+/// Like [`read_text`], for standard input.
+pub(crate) fn read_standard_input() -> anyhow::Result<String> {
+    let text = read_limited(io::stdin()).and_then(|bytes| decode(&bytes));
+    text.context("cannot read standard input")
 }
 
 /// Reads a secret from a file or standard input. It is never an argument, since all local users can read those.
 pub(crate) fn read_secret(file: Option<&Path>) -> anyhow::Result<Option<String>> {
     let Some(path) = file else { return Ok(None) };
     let text = if path.as_os_str() == "-" {
-        std::io::read_to_string(std::io::stdin()).context("cannot read standard input")?
+        read_standard_input()?
     } else {
         read_text(path).with_context(|| format!("cannot read {}", path.display()))?
     };
     Ok(Some(text.trim().to_owned()))
 }
 
-/// The error message for a file that [`decode`] rejects.
-pub(crate) const NOT_TEXT: &str = "the file is not UTF-8 text; save it as UTF-8";
-
-/// Decodes text and drops its byte-order mark; `None` if it is neither UTF-8 nor marked as UTF-16.
-pub(crate) fn decode(bytes: &[u8]) -> Option<String> {
-    if let Some(bytes) = bytes.strip_prefix(b"\xff\xfe") {
-        return utf16(bytes, u16::from_le_bytes);
+/// Decodes UTF-8, or the encoding that a byte-order mark names, and drops that mark.
+pub(crate) fn decode(bytes: &[u8]) -> io::Result<String> {
+    let (text, _, has_errors) = UTF_8.decode(bytes);
+    if has_errors {
+        let problem = "the file is not UTF-8 text; save it as UTF-8";
+        return Err(io::Error::new(io::ErrorKind::InvalidData, problem));
     }
-    if let Some(bytes) = bytes.strip_prefix(b"\xfe\xff") {
-        return utf16(bytes, u16::from_be_bytes);
-    }
-    let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-    std::str::from_utf8(bytes).ok().map(str::to_owned)
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>();
-    text.ok().filter(|_| rest.is_empty())
+    Ok(text.into_owned())
 }
 
 #[cfg(test)]
@@ -88,7 +83,7 @@ mod tests {
             (b"\xff\xfea", None),
         ];
         for (bytes, text) in table {
-            assert_eq!(decode(bytes).as_deref(), text, "{bytes:?}");
+            assert_eq!(decode(bytes).ok().as_deref(), text, "{bytes:?}");
         }
     }
 }

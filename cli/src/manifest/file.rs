@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     exit::Exit,
-    text::{NOT_TEXT, decode, read_file, read_limited},
+    text::{decode, read_file, read_limited},
 };
 
 /// Reads and validates a manifest. `project` is the default project.
@@ -54,7 +54,7 @@ fn parse_with<T: Default>(
     bytes: &[u8],
     read: impl FnOnce(&[Node], &mut Problems) -> T,
 ) -> Result<T, String> {
-    let text = decode(bytes).ok_or(NOT_TEXT)?;
+    let text = decode(bytes).map_err(|error| error.to_string())?;
     let (mut problems, mut found, mut is_empty) = (Problems::default(), T::default(), true);
     match tree::documents(&text) {
         Ok(documents) => {

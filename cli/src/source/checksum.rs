@@ -104,7 +104,7 @@ impl Checksum {
 
 /// Parses a line into checksum and file name. The name may be empty.
 fn parse_line(line: &str) -> Option<(&str, &str)> {
-    let line = line.trim().trim_start_matches('\u{feff}');
+    let line = line.trim();
     let is_sum = |text: &str| text.len() >= 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     if let Some((before, hex)) = line.rsplit_once(") = ") {
         return before.split_once(" (").map(|(_, name)| (hex, name)).filter(|(hex, _)| is_sum(hex));

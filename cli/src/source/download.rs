@@ -63,7 +63,7 @@ pub(crate) async fn text(url: &str) -> Result<String> {
             bail!("{url} is not a list of checksums: it has more than {TEXT_BYTES_MAX} bytes");
         }
     }
-    Ok(String::from_utf8_lossy(&text).into_owned())
+    crate::text::decode(&text).with_context(|| format!("{url} is not a list of checksums"))
 }
 
 async fn get(url: &str, redirects: Policy) -> Result<reqwest::Response> {

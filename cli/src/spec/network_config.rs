@@ -10,12 +10,12 @@ use super::user_data;
 use crate::{
     exit::Exit,
     manifest::{LineError, find_unusual_space},
+    text::read_text,
 };
 
 /// Reads and checks a file, and prints any warning.
 pub(super) fn read_and_check(path: &Path) -> Result<String> {
-    let text = String::from_utf8(user_data::read(path)?)
-        .with_context(|| format!("{} is not a text file", path.display()))?;
+    let text = read_text(path).with_context(|| format!("cannot read {}", path.display()))?;
     let text = without_outer_key(&text).unwrap_or(text);
     user_data::report(path, check(&text))?;
     Ok(text)

@@ -15,7 +15,7 @@ const KNOWN_PREFIXES: &[&str] =
     &["#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja"];
 
 /// Reads a file. Text becomes UTF-8 without a byte-order mark, which would hide the first line from cloud-init.
-pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
+fn read(path: &Path) -> Result<Vec<u8>> {
     let data = read_file(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(decode(&data).map_or(data, String::into_bytes))
 }

@@ -16,8 +16,9 @@ const UNKNOWN: &str = "describes a VMware disk of an unknown kind; export the VM
 
 /// Returns the files of the disk in their order, or why it cannot be read. `None` if the file is not a descriptor.
 pub(super) fn parse(head: &[u8]) -> Option<Result<Vec<Part>, &'static str>> {
-    let text = String::from_utf8_lossy(head);
-    let text = text.trim_start_matches('\u{feff}').trim_start();
+    // Errors say nothing here: the head may be a disk's data, or end within a character.
+    let (text, ..) = encoding_rs::UTF_8.decode(head);
+    let text = text.trim_start();
     let lower = text.to_lowercase();
     let first_setting =
         lower.lines().map(str::trim).find(|it| !it.is_empty() && !it.starts_with('#'));

@@ -40,9 +40,8 @@ impl Manifest {
     }
 
     fn read(file: DiskFile) -> Result<Manifest> {
-        let bytes = file.read_text_bytes().with_context(|| format!("cannot read {file}"))?;
-        let text =
-            text::decode(&bytes).unwrap_or_else(|| String::from_utf8_lossy(&bytes).into_owned());
+        let text = file.read_text_bytes().and_then(|bytes| text::decode(&bytes));
+        let text = text.with_context(|| format!("cannot read {file}"))?;
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let sums = lines.map(|line| {
             parse(line).with_context(|| {

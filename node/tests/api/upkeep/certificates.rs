@@ -124,6 +124,8 @@ fn unusable_certificates_are_refused_with_their_cause() {
 
     company.assert_refused(&good, key.replace("PRIVATE", "ENCRYPTED PRIVATE"), "has a password");
     company.assert_refused(&good, &good, "no unencrypted private key");
+    let latin1 = [b"friendlyName: B\xfcro\n", key.as_bytes()].concat();
+    company.assert_refused(&good, latin1, "save it as UTF-8");
 
     // The beginnings of a .pfx and a .p7b, and a key that names the curve P-521.
     company.assert_refused(b"\x30\x82\x09\xd7\x02\x01\x03\x30", &key, "openssl pkcs12");
@@ -141,9 +143,9 @@ fn ordinary_files_are_accepted() {
     let both = key.clone() + &leaf.pem();
     let utf16: Vec<u8> =
         format!("\u{feff}{both}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let latin1 = [b"friendlyName: B\xfcro\n", both.as_bytes()].concat();
+    let named = format!("friendlyName: Büro\n{both}").into_bytes();
 
-    for file in [both.replace('\n', "\r\n    ").into_bytes(), both.into_bytes(), utf16, latin1] {
+    for file in [both.replace('\n', "\r\n    ").into_bytes(), both.into_bytes(), utf16, named] {
         Config::read_for_setup(&company.install(&file, &file)).unwrap();
     }
     Config::read_for_setup(&company.install(leaf.der(), company.key.serialize_der())).unwrap();

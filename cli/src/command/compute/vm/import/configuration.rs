@@ -3,13 +3,10 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use encoding_rs::UTF_8;
 use foreign::{ForeignVm, System, Unreadable};
 
-use crate::{
-    source::foreign::{DiskFile, Folder, Manifest, is_archive},
-    text,
-};
+use crate::source::foreign::{DiskFile, Folder, Manifest, is_archive};
 
 pub(super) struct Configuration {
     /// The file with its text. The disks are beside it.
@@ -57,17 +54,6 @@ impl Configuration {
     }
 }
 
-/// Decodes a text that is no Unicode. A .vmx file and XML name their encoding at their start.
-fn decode_legacy(bytes: &[u8]) -> String {
-    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(512)]).to_lowercase();
-    let label = head.split_once("encoding").and_then(|(_, rest)| rest.split(['"', '\'']).nth(1));
-    let named = label.and_then(|label| Encoding::for_label(label.as_bytes()));
-
-    // Older programs on Windows write this one, whatever they name.
-    let encoding = named.filter(|it| it.output_encoding() != UTF_8).unwrap_or(WINDOWS_1252);
-    encoding.decode_without_bom_handling(bytes).0.into_owned()
-}
-
 fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
     const PACKED: [(&[u8], &str); 5] = [
         (b"\x1f\x8b", "is compressed with gzip; unpack it first"),
@@ -87,8 +73,9 @@ fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
         return Err(Unreadable::Invalid((*reason).to_owned()));
     }
 
-    // Some programs pad the file in an archive.
-    let text = text::decode(bytes).unwrap_or_else(|| decode_legacy(bytes));
+    let (text, _, has_errors) = UTF_8.decode(bytes);
+
+    // Some programs pad the file in an archive. A disk has errors too, so it is recognized first.
     match text.trim_end_matches('\0') {
         "" => Err(Unreadable::Other(
             "is empty, or a disk; give the VM's configuration first".to_owned(),
@@ -96,6 +83,9 @@ fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
         text if text.contains('\0') => Err(Unreadable::Other(
             "is not a VM configuration; give that first, and the disk after it".to_owned(),
         )),
+        _ if has_errors => {
+            Err(Unreadable::Invalid("is not UTF-8 text; save it as UTF-8".to_owned()))
+        }
         text => Ok(text.to_owned()),
     }
 }

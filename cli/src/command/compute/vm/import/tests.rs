@@ -347,22 +347,17 @@ fn doubts_about_a_file_are_reported() {
 }
 
 #[test]
-fn configuration_is_read_in_the_encoding_that_it_names() {
-    for (encoding, annotation, expected) in [
-        ("windows-1252", &b"\x80 \x96"[..], "€ –"),
-        ("windows-1251", b"\xc4\xe0", "Да"),
-        ("GBK", b"\xd6\xd0", "中"),
-        ("UTF-8", b"\xe4", "ä"),
-    ] {
-        let folder = Folder::new();
-        let head = format!(
-            ".encoding = \"{encoding}\"\nconfig.version = \"8\"\nmemsize = \"64\"\nannotation = \""
-        );
-        folder.write("a.vmx", [head.as_bytes(), annotation, b"\"\n"].concat());
+fn configuration_in_another_encoding_is_refused_until_it_is_saved_as_utf8() {
+    let folder = Folder::new();
+    let head =
+        b".encoding = \"windows-1252\"\nconfig.version = \"8\"\nmemsize = \"64\"\nannotation = ";
 
-        let configuration = Configuration::read(&folder.path("a.vmx")).unwrap().unwrap();
-        assert_eq!(configuration.vm.spec.description, expected);
-    }
+    folder.write("a.vmx", [head, &b"\"\x80\"\n"[..]].concat());
+    folder.check("@a.vmx", Err("save it as UTF-8"));
+
+    folder.write("a.vmx", [head, "\"€\"\n".as_bytes()].concat());
+    let configuration = Configuration::read(&folder.path("a.vmx")).unwrap().unwrap();
+    assert_eq!(configuration.vm.spec.description, "€");
 }
 
 #[test]

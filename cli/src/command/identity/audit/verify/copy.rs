@@ -104,12 +104,10 @@ fn each_line(path: &Path, visit: &mut dyn FnMut(&Path, &str)) -> Result<()> {
     if !path.is_dir() {
         for line in BufReader::new(File::open(path).with_context(unreadable)?).split(b'\n') {
             let line = line.with_context(unreadable)?;
-            visit(
-                path,
-                String::from_utf8_lossy(&line)
-                    .trim_start_matches('\u{feff}')
-                    .trim_end_matches('\r'),
-            );
+
+            // Invalid bytes are damage to one record, which its hash reveals. The others can still be checked.
+            let (text, ..) = encoding_rs::UTF_8.decode(&line);
+            visit(path, text.trim_end_matches('\r'));
         }
         return Ok(());
     }
