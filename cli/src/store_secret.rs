@@ -113,35 +113,24 @@ fn read_file(path: &Path) -> Result<String> {
 /// Parses shell assignments, or an AWS credentials file with one profile. Returns the key id, the secret key and the
 /// region, which may be empty. Errors never quote the text.
 fn parse_s3_keys(text: &str) -> Result<[String; 3], Exit> {
-    let values = |wanted: &str| -> Vec<&str> {
+    let values = |wanted: &str| -> Vec<String> {
         let pairs = text.lines().filter_map(|line| line.split_once('='));
         let is_wanted = |name: &str| {
             name.trim().trim_start_matches("export ").trim().eq_ignore_ascii_case(wanted)
         };
         let found = pairs.filter(|(name, _)| is_wanted(name));
-        let found = found.map(|(_, value)| unquote(value));
-        found.filter(|value| !value.is_empty()).collect()
+        let words = found.filter_map(|(_, value)| shlex::split(value)).flatten();
+        words.filter(|word| !word.is_empty()).collect()
     };
     let regions = ["AWS_REGION", "AWS_DEFAULT_REGION", "region"].map(values).concat();
-    let region = regions.first().copied().unwrap_or_default();
+    let region = regions.into_iter().next().unwrap_or_default();
+
     match (values(KEY_ID).as_slice(), values(SECRET_KEY).as_slice()) {
         _ if !values(SESSION_TOKEN).is_empty() => Err(temporary_keys_error()),
-        ([id], [secret]) => Ok([*id, *secret, region].map(str::to_owned)),
+        ([id], [secret]) => Ok([id.clone(), secret.clone(), region]),
         _ => Err(Exit::Usage(format!(
-            "the file of --s3-keys must have one line {KEY_ID}=… and one line {SECRET_KEY}=…"
+            "the file of --s3-keys must have one line {KEY_ID}=… and one line {SECRET_KEY}=…, quoted as for a shell"
         ))),
-    }
-}
-
-/// Returns a value without its quotes and without the comment after it.
-fn unquote(value: &str) -> &str {
-    let value = value.trim();
-    match value.chars().next() {
-        Some(quote @ ('"' | '\'')) => value[1..].split(quote).next().unwrap_or_default(),
-        Some(_) | None => {
-            let comment = [" #", "\t#"].iter().filter_map(|start| value.find(start)).min();
-            value[..comment.unwrap_or(value.len())].trim_end()
-        }
     }
 }
 
@@ -258,6 +247,8 @@ mod tests {
             (&format!("{both}AWS_SESSION_TOKEN=t"), false),
             ("AWS_ACCESS_KEY_ID=\nAWS_SECRET_ACCESS_KEY=hunter2=", false),
             ("id\nhunter2=", false),
+            ("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=hunter2= and more", false),
+            ("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY='hunter2=", false),
         ] {
             match parse_s3_keys(text) {
                 Ok(keys) => assert!(is_valid && keys[..2] == ["id", "hunter2="], "{text}"),

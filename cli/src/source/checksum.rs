@@ -92,8 +92,8 @@ impl Checksum {
     /// Compares it with the checksum of the hashed data.
     pub(crate) fn verify(&self, hashers: &Hashers) -> Result<(), String> {
         let found = match self.algorithm {
-            Algorithm::Sha256 => hex(&hashers.sha256.clone().finalize()),
-            Algorithm::Sha512 => hex(&hashers.sha512.clone().finalize()),
+            Algorithm::Sha256 => hex::encode(hashers.sha256.clone().finalize()),
+            Algorithm::Sha512 => hex::encode(hashers.sha512.clone().finalize()),
         };
         if found == self.hex {
             return Ok(());
@@ -141,12 +141,8 @@ impl Hashers {
     }
 
     pub(crate) fn sha256(&self) -> String {
-        hex(&self.sha256.clone().finalize())
+        hex::encode(self.sha256.clone().finalize())
     }
-}
-
-fn hex(digest: &[u8]) -> String {
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

@@ -190,18 +190,13 @@ fn renewed_bearers(old: &str, new: &str) -> BTreeSet<String> {
 
 /// Whether the word is a digest that Terraform's functions make of one of the values, or its start.
 fn is_digest_of_any(word: &str, values: &BTreeSet<String>) -> bool {
-    let matches = |bytes: &[u8]| hex(bytes).starts_with(word);
+    let matches = |bytes: &[u8]| hex::encode(bytes).starts_with(word);
     let is_source = |value: &String| {
         let mut algorithms = [&SHA1_FOR_LEGACY_USE_ONLY, &SHA256, &SHA512].into_iter();
         matches(Md5::digest(value.as_bytes()).as_slice())
             || algorithms.any(|algorithm| matches(digest(algorithm, value.as_bytes()).as_ref()))
     };
     word.len() >= DIGEST_CHARS_MIN && is_hex(word) && values.iter().any(is_source)
-}
-
-fn hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }
 
 fn is_hex(word: &str) -> bool {
@@ -237,7 +232,7 @@ fn decoded(run: &str, separator: &str) -> Option<String> {
     let bytes = STANDARD.decode(format!("{run:=<width$}")).ok()?;
     String::from_utf8(unpacked(&bytes)).ok().or_else(|| {
         let is_digest = separator == "=" && [32, 64].contains(&bytes.len());
-        is_digest.then(|| hex(&bytes))
+        is_digest.then(|| hex::encode(&bytes))
     })
 }
 

@@ -199,5 +199,5 @@ pub(super) fn ensure_known(version: i64) -> Result<()> {
 
 /// Returns the first bytes of a text's SHA-256, in hexadecimal.
 pub(super) fn short_digest(text: &str, bytes: usize) -> String {
-    Sha256::digest(text).iter().take(bytes).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&Sha256::digest(text)[..bytes])
 }

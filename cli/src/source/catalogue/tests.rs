@@ -38,7 +38,7 @@ fn disk(build: u8) -> Vec<u8> {
 }
 
 fn sha512(content: &[u8]) -> String {
-    sha2::Sha512::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(sha2::Sha512::digest(content))
 }
 
 /// Debian's SHA512SUMS of a build.

@@ -133,7 +133,7 @@ fn digest(
     loop {
         check_cancelled()?;
         match reader.read(&mut chunk).with_context(unreadable)? {
-            0 => return Ok(hasher.finalize().iter().map(|byte| format!("{byte:02x}")).collect()),
+            0 => return Ok(hex::encode(hasher.finalize())),
             count => {
                 hasher.update(&chunk[..count]);
                 transfer.advance(count as u64);

@@ -100,7 +100,7 @@ impl<'a> Guest<'a> {
             let options = ["-T", "-oConnectTimeout=30", "-oServerAliveInterval=15"];
             let mut ssh = Command::from(destination.command(&options, self.login.as_deref()));
             // ssh also reads options after the host, up to `--`.
-            ssh.arg("--").args(command.iter().map(|word| ssh::quote(word)));
+            ssh.arg("--").arg(shlex::try_join(command.iter().map(String::as_str))?);
             ssh.stdin(stdin).stdout(stdout).kill_on_drop(true).spawn().context(ssh::NOT_INSTALLED)
         };
         spawn.await.map_err(|error| anyhow::anyhow!(self.neither(&format!("{error:#}"))))

@@ -83,8 +83,8 @@ pub(super) enum Destination {
     Relayed {
         /// The VM's name for ssh, which stays the same on every host.
         alias: String,
-        /// The words of the `ProxyCommand`.
-        proxy: Vec<String>,
+        /// The `ProxyCommand`, quoted for a shell.
+        proxy: String,
         access_file: PathBuf,
     },
 }
@@ -107,7 +107,7 @@ impl Destination {
         let proxy = [program, "vm", "ssh", "--stdio", "--project", &vm.project, &vm.id];
         Ok(Destination::Relayed {
             alias: format!("{}.novacron", vm.id),
-            proxy: proxy.map(str::to_owned).into(),
+            proxy: shlex::try_join(proxy)?,
             access_file: session.access.path()?,
         })
     }
@@ -133,22 +133,12 @@ impl Destination {
             Destination::Direct(address) => ssh.arg(address.to_string()),
             Destination::Relayed { alias, proxy, access_file } => {
                 // ssh expands `%`, and then runs the line with a shell.
-                let words: Vec<_> = proxy.iter().map(|it| quote(it).replace('%', "%%")).collect();
-                ssh.arg(format!("-oProxyCommand={}", words.join(" ")));
+                ssh.arg(format!("-oProxyCommand={}", proxy.replace('%', "%%")));
                 ssh.arg(format!("-oHostKeyAlias={alias}")).arg(alias);
                 ssh.env("NOVACRON_ACCESS", access_file)
             }
         };
         ssh
-    }
-}
-
-/// Quotes a word for a POSIX shell, if it needs that.
-pub(super) fn quote(word: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:".contains(&byte);
-    match !word.is_empty() && word.bytes().all(is_plain) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
     }
 }
 
@@ -311,19 +301,10 @@ mod tests {
         check(direct(), Some("debian"), &["-l", "debian", "10.0.0.7"]);
         let relayed = Destination::Relayed {
             alias: "7.novacron".to_owned(),
-            proxy: vec!["/it's 100%/novacron".to_owned(), "vm".to_owned()],
+            proxy: "'/at 100%/novacron' vm".to_owned(),
             access_file: PathBuf::new(),
         };
-        let proxy = r"-oProxyCommand='/it'\''s 100%%/novacron' vm";
+        let proxy = "-oProxyCommand='/at 100%%/novacron' vm";
         check(relayed, None, &[proxy, "-oHostKeyAlias=7.novacron", "7.novacron"]);
-    }
-
-    #[test]
-    fn quoted_word_passes_a_shell_unchanged() {
-        for word in ["plain", "", "a b", "it's", "$(id) `id` *", "a=b", "~", "line\nline", "\\"] {
-            let line = format!("printf '%s|' {}", quote(word));
-            let output = Command::new("sh").args(["-c", &line]).output().unwrap();
-            assert_eq!(output.stdout, format!("{word}|").into_bytes());
-        }
     }
 }
