@@ -12,7 +12,7 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Feature, Fence, State,
+    Fence, State,
     envelope::Command,
     host::{HostCommand, is_extended},
     id::{HostId, VmId},
@@ -111,11 +111,6 @@ impl Announcement {
 
     /// Announces until no host is pending. The caller limits the time. A repetition can only extend a lease.
     async fn repeat(&mut self, store: &Store, reason: StopReason) {
-        if !store.view().state.has(Feature::Absences) {
-            self.failure = "the cluster's protocol does not support absences".to_owned();
-            return;
-        }
-
         while let Err(failure) = self.attempt(store, reason).await {
             self.failure = failure;
             tokio::time::sleep(with_jitter(RETRY_DELAY)).await;

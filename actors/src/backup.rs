@@ -32,7 +32,7 @@ use backup_job::{
     disk_key::{self, Keys},
 };
 use domain::{
-    Feature, State,
+    State,
     backup_store::{BackupStore, Report, StoreCommand},
     disk::DiskId,
     envelope::Command,
@@ -117,7 +117,7 @@ impl JobContext {
             }
         });
         if let Some(report) = report {
-            self.record(state, store, report).await;
+            self.record(store, report).await;
         }
         let output = output?;
         if let Output::Saved { read_bytes, added_bytes } = output {
@@ -139,12 +139,10 @@ impl JobContext {
         }
     }
 
-    /// Adds a fact to a store's row, if the protocol in force has a place for it.
-    async fn record(&self, state: &State, store: &Name, report: Report) {
+    /// Adds a fact to a store's row.
+    async fn record(&self, store: &Name, report: Report) {
         let command = Command::BackupStore(StoreCommand::Record { store: store.clone(), report });
-        if state.has(Feature::StoreRecords)
-            && let Err(error) = self.report(command).await
-        {
+        if let Err(error) = self.report(command).await {
             tracing::debug!(%store, %error, "a report about a backup store was refused");
         }
     }

@@ -7,8 +7,7 @@ use raft_store::Store;
 
 use crate::{context::wall_ms, group_loads::Request, monitor::Monitor};
 
-/// Returns the loads of all hosts and their guests. It leaves out the nodes that do not respond within 2 s, and those
-/// of an older release.
+/// Returns the loads of all hosts and their guests. It leaves out the nodes that do not respond within 2 s.
 pub async fn cluster_loads(store: &Store, monitor: &Monitor, state: &State) -> Loads {
     let peers = state.awake_nodes().filter(|node| *node != store.node());
     let calls: Vec<_> = peers.map(|node| store.exchange_loads(node, &Request::Loads)).collect();

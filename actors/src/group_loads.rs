@@ -36,7 +36,7 @@ pub(crate) enum Request {
     Measure,
     /// Gives the demands of all groups. The response is empty.
     Record(BTreeMap<VmGroupId, Demand>),
-    /// Asks for the loads of the node's hosts and their guests. Before protocol 8 the request was `host_loads`.
+    /// Asks for the loads of the node's hosts and their guests.
     Loads,
     /// Asks for a page of the peaks of VMs; see [`Monitor::peaks_page`].
     Peaks { day: u64, after: Option<VmId> },

@@ -8,7 +8,7 @@ mod place;
 
 use std::{sync::Arc, time::Duration};
 
-use domain::{cluster::ClusterCommand, envelope::Command};
+use domain::{cluster::ClusterCommand, envelope::Command, proposal};
 use ractor::ActorProcessingErr;
 use raft_store::{Consistency, Store, until_next_interval};
 use tokio::time::Instant;
@@ -59,6 +59,11 @@ impl Stepper for Leader {
         let seen = views.borrow().change_marker();
         let mut wake = begun + INTERVAL;
         if store.status().is_leader {
+            if proposal::awaits_upgrade(&store.view().state) {
+                lead_upgrade(store, ticks, &mut duties.observer).await;
+                return Ok(Duration::ZERO);
+            }
+
             let is_tick_due = begun >= *next_tick;
             if is_tick_due {
                 *next_tick = begun + until_next_interval(INTERVAL, wall_ms());
@@ -84,6 +89,19 @@ impl Stepper for Leader {
     }
 }
 
+/// One step of the leader until the protocol is raised. No node can renew a lease in that time, so it neither advances
+/// lease time nor fences hosts.
+async fn lead_upgrade(store: &Store, ticks: &Ticks, observer: &mut MembershipManager) {
+    // A read stands in for the tick, at which the task that raises the protocol runs.
+    if let Some(term) = own_term(store, Consistency::Linearizable).await {
+        ticks.send_replace(Some(term));
+    }
+
+    // The upgrade may need the removal of a node.
+    observer.reconcile(store).await;
+    let _ = tokio::time::timeout(INTERVAL, store.await_upgrade()).await;
+}
+
 /// Advances lease time. Returns the term if this node, as the leader, has committed and applied the tick.
 async fn tick(store: &Store) -> Option<u64> {
     let last_hash = store.view().state.last_tick_hash;
@@ -91,6 +109,11 @@ async fn tick(store: &Store) -> Option<u64> {
     let outcome =
         ticked.inspect_err(|error| tracing::debug!(%error, "cannot advance lease time")).ok()?;
     // A node that has just lost the leadership forwards its tick to the new leader.
-    let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.last_applied?;
+    own_term(store, Consistency::AtLeast(outcome.revision)).await
+}
+
+/// Returns the term of the last applied entry, if this node has appended it.
+async fn own_term(store: &Store, consistency: Consistency) -> Option<u64> {
+    let applied = store.read(consistency).await.ok()?.last_applied?;
     (applied.node == store.node()).then_some(applied.term)
 }

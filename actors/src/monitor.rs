@@ -29,7 +29,7 @@ use parking_lot::{Mutex, MutexGuard};
 
 use crate::{
     context::wall_ms,
-    series::{Format, Sample, Series, Statistic, Step},
+    series::{Sample, Series, Statistic, Step},
 };
 
 /// The subject of a time series.
@@ -75,8 +75,6 @@ const BUFFERED_MAX: usize = 360;
 pub struct Monitor {
     pub(crate) directory: PathBuf,
     buffers: Mutex<Buffers>,
-    /// The newest format that every release can read to which the node may still return.
-    pub(crate) format: Mutex<Format>,
 }
 
 #[derive(Default)]
@@ -132,7 +130,7 @@ impl Monitor {
     pub fn open(data: &Path) -> io::Result<Monitor> {
         let directory = data.join("series");
         std::fs::create_dir_all(&directory)?;
-        Ok(Monitor { directory, buffers: Mutex::default(), format: Mutex::default() })
+        Ok(Monitor { directory, buffers: Mutex::default() })
     }
 
     /// Returns each subject's newest sample with its time, Unix seconds, if it is at most 30 s old.
@@ -229,7 +227,7 @@ impl Monitor {
     }
 
     fn series(&self, subject: SeriesSubject) -> Series {
-        Series::at(self.directory.join(subject.file_name())).in_format(*self.format.lock())
+        Series::at(self.directory.join(subject.file_name()))
     }
 
     fn buffers(&self) -> MutexGuard<'_, Buffers> {

@@ -18,6 +18,8 @@ pub struct NodeTask {
     pub kind: &'static str,
     /// Unique among the node's actors.
     pub name: String,
+    /// Whether it also runs before the cluster has a protocol at which it serves.
+    pub starts_early: bool,
     /// Begins the loop.
     pub run: Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>,
 }

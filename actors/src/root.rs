@@ -1,7 +1,11 @@
 //! The root of the supervision tree. It starts the actors and tasks, and restarts those that fail.
+//!
+//! A node can start on data of a protocol that it only replays. Until the leader has raised that protocol, the cluster
+//! refuses nearly all commands, so only the actors that the raise needs run. All others may assume a current protocol.
 
 use std::{sync::Arc, time::Duration};
 
+use domain::proposal;
 use futures_util::future::{self, BoxFuture};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, RpcReplyPort, SupervisionEvent};
 use tokio::sync::watch;
@@ -20,7 +24,7 @@ use crate::{
     reporter::Reporter,
     stepper::Stepper,
     supervision::{Failures, child_exit},
-    task::TASKS,
+    task::{TASKS, UPGRADE_TASKS},
     zones::{self, ZoneSupervisor},
 };
 
@@ -69,9 +73,10 @@ impl ActorSystem {
 
 /// Lists the root's children. Hosts and zones stop gracefully, so that they report the results of their driver calls.
 fn children(context: &NodeContext) -> Vec<Child> {
+    let leader = Child::stepper(|arguments| Leader::new(arguments.context, arguments.ticks));
     let mut children = vec![
         Child::stepper(|arguments| arguments.reporter),
-        Child::stepper(|arguments| Leader::new(arguments.context, arguments.ticks)),
+        Child { starts_early: true, ..leader },
         Child::stepper(|arguments| OperationLog::new(arguments.context.store.clone())),
         Child::stepper(|arguments| HostJobs::new(arguments.context)),
     ];
@@ -150,6 +155,8 @@ struct Child {
     /// Whether a stopping node lets it finish its current work. The others are killed, since they may be waiting for a
     /// lost quorum.
     stops_gracefully: bool,
+    /// Whether it also runs before the cluster has a protocol at which it serves.
+    starts_early: bool,
     start: Box<Start>,
     /// `None` while it waits for its start.
     actor: Option<ActorCell>,
@@ -162,8 +169,15 @@ impl Child {
         F: Future<Output = Result<ActorCell, String>> + Send + 'static,
     {
         let start: Box<Start> = Box::new(move |arguments| Box::pin(start(arguments)));
-        let (name, failures) = (kind.to_owned(), Failures::default());
-        Child { kind, name, stops_gracefully: false, start, actor: None, failures }
+        Child {
+            kind,
+            name: kind.to_owned(),
+            stops_gracefully: false,
+            starts_early: false,
+            start,
+            actor: None,
+            failures: Failures::default(),
+        }
     }
 
     fn stepper<S: Stepper>(new: impl Fn(Arguments) -> S + Send + 'static) -> Child {
@@ -174,16 +188,21 @@ impl Child {
         let start = move |arguments: Arguments| {
             (task.start)(arguments.context, &arguments.ticks, arguments.root)
         };
-        Child { stops_gracefully: task.stops_gracefully, ..Child::new(task.name, start) }
+        Child {
+            stops_gracefully: task.stops_gracefully,
+            starts_early: UPGRADE_TASKS.contains(&task.name),
+            ..Child::new(task.name, start)
+        }
     }
 
     fn node_task(task: NodeTask) -> Child {
         let name = task.name.clone();
+        let starts_early = task.starts_early;
         let child = Child::new(task.kind, move |arguments| {
             let stopping = arguments.stopping.subscribe();
             NodeTaskRunner { task: task.clone(), stopping }.start(arguments.root)
         });
-        Child { name, ..child }
+        Child { name, starts_early, ..child }
     }
 
     /// Records a failure, and returns the delay before the restart.
@@ -220,6 +239,24 @@ struct RootState {
     children: Vec<Child>,
 }
 
+/// Starts the children with these indexes once the protocol is raised, unless the node stops first.
+async fn start_after(
+    upgraded: BoxFuture<'static, ()>,
+    root: ActorRef<Message>,
+    children: Vec<usize>,
+    mut stopping: watch::Receiver<bool>,
+) {
+    tokio::select! {
+        () = upgraded => {}
+        _ = stopping.changed() => return,
+    }
+
+    for index in children {
+        // It fails only if the root has stopped.
+        let _ = root.cast(Message::Start(index));
+    }
+}
+
 impl Actor for Root {
     type Msg = Message;
     type State = RootState;
@@ -232,11 +269,26 @@ impl Actor for Root {
     ) -> Result<RootState, ActorProcessingErr> {
         let mut children = children(&context);
         children.extend(self.tasks.iter().cloned().map(Child::node_task));
-        for index in 0..children.len() {
-            me.cast(Message::Start(index))?;
+
+        let awaits_upgrade = proposal::awaits_upgrade(&context.store.view().state);
+        let mut deferred = Vec::new();
+        for (index, child) in children.iter().enumerate() {
+            if awaits_upgrade && !child.starts_early {
+                deferred.push(index);
+            } else {
+                me.cast(Message::Start(index))?;
+            }
         }
+
+        let stopping = watch::Sender::new(false);
+        if awaits_upgrade {
+            let upgraded = context.store.await_upgrade();
+            tokio::spawn(start_after(upgraded, me.clone(), deferred, stopping.subscribe()));
+        }
+
         let reporter = Reporter::new(context.store.clone());
-        let (root, ticks, stopping) = (me.get_cell(), Ticks::new(None), watch::Sender::new(false));
+        let root = me.get_cell();
+        let ticks = Ticks::new(None);
         Ok(RootState {
             arguments: Arguments { root, context, reporter, ticks, stopping },
             children,

@@ -9,11 +9,11 @@
 //! position. New samples overwrite old ones, and a slot with an unexpected number is a gap. Nothing is synced, so a
 //! power loss leaves a gap too.
 //!
-//! Older files are shorter; see [`Format`]. They are converted by extending them, which moves no data, so a
+//! Older files are shorter; see [`Format`]. A write converts them by extending them, which moves no data, so a
 //! crash leaves a valid file of either length. Where a peak is missing, the mean stands in for it.
 //!
-//! A slot has a number of four bytes, the needed memory, and the six other values. Releases before protocol 6 read the
-//! first eight bytes as the number, so their files always have 0 for the needed memory.
+//! A slot has a number of four bytes, the needed memory, and the six other values. Files of [`Format::Means`] have 0
+//! for the needed memory.
 //!
 //! The waits have a smaller slot for each mean, with its number, the waiting vCPUs and the three pressures. They have no
 //! peaks.
@@ -117,15 +117,14 @@ const MEANS_END: u64 = Step::Minutes10.start_offset() + Step::Minutes10.slots() 
 /// Size of the peaks, which is also the distance from a mean to its peak.
 const PEAKS_BYTES: u64 = MEANS_END - Step::Minute.start_offset();
 
-/// The last section of a file. Its length tells them apart, and a release discards a file whose length it does not know.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Format {
-    /// Before protocol 6.
+/// The last section of a file. The file's length tells the formats apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Format {
+    /// Written before protocol 6.
     Means,
-    /// Protocols 6 and 7.
+    /// Written under protocols 6 and 7.
     Peaks,
-    /// Since protocol 8.
-    #[default]
+    /// The current format.
     Waits,
 }
 
@@ -145,20 +144,13 @@ impl Format {
 /// The file of one subject.
 pub struct Series {
     path: PathBuf,
-    format: Format,
 }
 
 impl Series {
     /// Returns the series at `path`. The file need not exist.
     #[must_use]
     pub fn at(path: PathBuf) -> Series {
-        Series { path, format: Format::default() }
-    }
-
-    /// Sets the format to which a write converts an older file. A newer one stays as it is.
-    #[must_use]
-    pub fn in_format(self, format: Format) -> Series {
-        Series { format, ..self }
+        Series { path }
     }
 
     /// Writes samples, oldest first, and the coarser steps that they complete. `last_s` is the time of the previous
@@ -175,11 +167,7 @@ impl Series {
         for (at_s, sample) in samples {
             file.end_steps(last_s, *at_s)?;
             let number = at_s / Step::Seconds10.seconds();
-            let mut sample = *sample;
-            if file.format == Format::Means {
-                sample.memory_needed_bytes = 0.0;
-            }
-            file.write(Statistic::Mean, Step::Seconds10, number, sample)?;
+            file.write(Statistic::Mean, Step::Seconds10, number, *sample)?;
             last_s = Some(*at_s);
         }
         Ok(())
@@ -192,9 +180,7 @@ impl Series {
     /// If the file cannot be opened, read or written.
     pub fn write_coarse(&self, samples: &[(u64, Sample)]) -> io::Result<()> {
         let (file, step) = (self.open()?, Step::Minutes10);
-        for statistic in
-            [Statistic::Peak, Statistic::Mean].into_iter().filter(|it| file.stores(*it))
-        {
+        for statistic in [Statistic::Peak, Statistic::Mean] {
             for (at_s, mut sample) in statistic.by_step(step, samples) {
                 let number = at_s / step.seconds();
                 if statistic == Statistic::Peak
@@ -266,7 +252,7 @@ impl Series {
             file.write_all_at(MAGIC, 0)?;
         }
 
-        let format = found.unwrap_or(self.format).max(self.format);
+        let format = Format::Waits;
         if found != Some(format) {
             file.set_len(format.file_bytes())?;
         }
@@ -281,10 +267,6 @@ struct SeriesFile {
 }
 
 impl SeriesFile {
-    fn stores(&self, statistic: Statistic) -> bool {
-        statistic == Statistic::Mean || self.format >= Format::Peaks
-    }
-
     fn write(
         &self,
         statistic: Statistic,
@@ -294,10 +276,7 @@ impl SeriesFile {
     ) -> io::Result<()> {
         // A slot with another number reads as no waits, so those of an idle guest need no write.
         let waits = &sample.values()[MAIN_VALUES..];
-        if statistic == Statistic::Mean
-            && self.format >= Format::Waits
-            && waits.iter().any(|it| *it != 0.0)
-        {
+        if statistic == Statistic::Mean && waits.iter().any(|wait| *wait != 0.0) {
             self.file.write_all_at(
                 &encode_slot::<WAITS_SLOT_LEN>(number, waits),
                 step.waits_offset(number),
@@ -339,7 +318,7 @@ impl SeriesFile {
         count: u64,
     ) -> io::Result<Vec<(u64, Sample)>> {
         let mut found = slots(&self.file, Statistic::Mean, step, first, count)?;
-        if statistic == Statistic::Peak && self.stores(statistic) {
+        if statistic == Statistic::Peak && self.format >= Format::Peaks {
             let mut peaks =
                 slots(&self.file, statistic, step, first, count)?.into_iter().peekable();
             for slot in &mut found {
@@ -365,9 +344,8 @@ impl SeriesFile {
             let count = coarse.seconds() / fine.seconds();
             // The peak comes first, since readers take a step with a mean as complete.
             for statistic in [Statistic::Peak, Statistic::Mean] {
-                if self.stores(statistic)
-                    && let Some(sample) =
-                        statistic.of(&self.read(statistic, fine, ended * count, count)?)
+                if let Some(sample) =
+                    statistic.of(&self.read(statistic, fine, ended * count, count)?)
                 {
                     self.write(statistic, coarse, ended, sample)?;
                 }

@@ -1,7 +1,7 @@
 //! The list of periodic tasks, by area.
 //!
 //! To add one, write `task/monitoring/log_rotation.rs` with a type `LogRotation` that implements
-//! [`PeriodicTask`](crate::PeriodicTask), and add its `mod` line here.
+//! [`PeriodicTask`], and add its `mod` line here.
 
 mod compute {
     pub(super) mod addresses;
@@ -60,7 +60,11 @@ mod monitoring {
     pub(super) mod readings;
 }
 
-use crate::periodic::TaskEntry;
+use crate::periodic::{PeriodicTask, TaskEntry};
+
+/// The tasks that raise the protocol: each node reports the newest one that it supports, and the leader proposes it.
+pub(crate) const UPGRADE_TASKS: [&str; 2] =
+    [compute::health::Health::NAME, compute::protocol::Protocol::NAME];
 
 /// All periodic tasks. `build.rs` generates one entry for each module above, such as
 /// `TaskEntry::of::<monitoring::alerts::Alerts>()`.

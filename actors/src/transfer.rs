@@ -24,7 +24,7 @@ pub(crate) async fn serve(store: Store, hosts: Vec<Arc<LocalHost>>, images: Arc<
     let mut chunks = store.receive_layers();
     let (store, hosts, images) = (&store, &hosts, &images);
     let respond = |chunk: IncomingChunk| async move {
-        // The headers of protocol 6 have no tag, but each kind refuses the other's fields.
+        // The headers have no tag, but each kind refuses the other's fields.
         if let Ok(request) = codec::decode(&chunk.header) {
             return chunk.respond(&own_disk::serve(store, hosts, images, request).await);
         }

@@ -131,8 +131,6 @@ pub struct Api {
     /// Limits concurrent reads of many VMs' samples, and searches in the audit trail.
     pub(crate) usage_permits: Arc<tokio::sync::Semaphore>,
     pub(crate) receivers: Arc<actors::Receivers>,
-    /// The receivers of the audit trail in this node's configuration.
-    pub(crate) audit_receivers: Arc<[actors::AlertReceiver]>,
     /// Records accesses and refusals.
     pub(crate) recorder: Arc<Recorder>,
     /// The identity providers with which users sign in.

@@ -131,7 +131,6 @@ impl Daemon {
         let receivers = Arc::new(Receivers::new(options.receivers, secrets.clone()));
         let api = Api {
             recorder: recorder.clone(),
-            audit_receivers: options.upkeep.audit_receivers.clone(),
             disk_agents: disk_agents.clone(),
             store: CallerStore::new(store.clone()),
             files: files.clone(),
@@ -174,7 +173,6 @@ impl Daemon {
         let mut tls = files.identity.server_config(false)?;
         tls.cert_resolver = certificates.clone();
         let (_, tls) = watch::channel(Arc::new(tls));
-        let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
         let clouds = options.drives_zones.then(|| {
             let clouds = Clouds::new(Sealer::new(&files.authority), files.node.cluster);
             Arc::new(clouds) as Arc<dyn actors::Clouds>
@@ -223,6 +221,9 @@ impl Daemon {
         let actors =
             ActorSystem::start(context, upkeep.tasks()).await.map_err(anyhow::Error::msg)?;
         options.links.open(&store);
+
+        await_own_upgrade(&store).await;
+        let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
         Ok(Daemon { store, actors, hosts, monitor, links: options.links, stop, api_task, recorder })
     }
 
@@ -282,6 +283,18 @@ impl Daemon {
         let _ = tokio::time::timeout(TIMEOUT, self.api_task).await;
         let _ = self.recorder.record_repeats().await;
         self.store.shutdown().await;
+    }
+}
+
+/// Waits for the protocol to be raised if that needs no other node, as after the restore of an old backup. The first
+/// request then finds a cluster that serves. With other members the API must open at once, so that an admin can see and
+/// remove those that are missing.
+async fn await_own_upgrade(store: &Store) {
+    const TIMEOUT: Duration = Duration::from_secs(20);
+
+    let is_only_member = store.view().state.nodes.keys().eq([&store.node()]);
+    if is_only_member {
+        let _ = tokio::time::timeout(TIMEOUT, store.await_upgrade()).await;
     }
 }
 

@@ -19,10 +19,11 @@ use std::{
 use actors::{LocalHost, LocalNetwork};
 use anyhow::{Context, Result};
 use domain::{
-    Feature, State,
+    State,
     host::{Capability, Capacity},
     id::HostId,
     name::Name,
+    proposal,
 };
 use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
@@ -249,7 +250,6 @@ impl DevCluster {
         let local = self.hosts();
         let is_connected = |state: &State, host: &LocalHost| {
             host.network.is_none()
-                || !state.has(Feature::Networks)
                 || state.host_links.contains_key(&host.id)
                     && state.hosts.get(&host.id).is_some_and(|it| {
                         it.supports(Capability::Networks) && !it.pools().is_empty()
@@ -257,7 +257,8 @@ impl DevCluster {
         };
         let mut views = first.store.views();
         let known = views.wait_for(|view| {
-            view.state.hosts.len() >= expected_hosts
+            !proposal::awaits_upgrade(&view.state)
+                && view.state.hosts.len() >= expected_hosts
                 && local.iter().all(|host| is_connected(&view.state, host))
         });
         tokio::time::timeout(REGISTER_TIMEOUT, known).await.with_context(|| {

@@ -52,7 +52,7 @@ pub fn grow(config: &Config, pool: &str) -> Result<String> {
         )
     } else {
         format!(
-            "Pool {pool} has grown from {before_mib} to {after_mib} MiB. Its other hosts follow by themselves, from release 0.2.0 on."
+            "Pool {pool} has grown from {before_mib} to {after_mib} MiB. Its other hosts follow by themselves."
         )
     })
 }

@@ -56,8 +56,12 @@ impl Upkeep {
     /// Lists the tasks for the supervisor.
     pub(crate) fn tasks(self) -> Vec<NodeTask> {
         let node = Arc::new(self);
+
+        // With an expired certificate, the node could not reach the others to raise the protocol.
+        let certificates =
+            NodeTask { starts_early: true, ..node.task("certificates", rotation::run) };
         let mut tasks = vec![
-            node.task("certificates", rotation::run),
+            certificates,
             node.task("machine", machine::run),
             node.task("audit_trail", audit::run),
             node.task("audit_gaps", audit::fill_gaps),
@@ -68,7 +72,12 @@ impl Upkeep {
             let source = node.source(NodeProblemKind::AuditReceiver, receiver.name.as_str());
             let store = node.store.clone();
             let run = move || source.watch(export::run(store.clone(), receiver.clone()));
-            tasks.push(NodeTask { kind: "audit_export", name, run: Arc::new(run) });
+            tasks.push(NodeTask {
+                kind: "audit_export",
+                name,
+                starts_early: false,
+                run: Arc::new(run),
+            });
         }
         tasks
     }
@@ -80,7 +89,7 @@ impl Upkeep {
         let source = self.source(NodeProblemKind::Task, name);
         let node = self.clone();
         let run = move || source.watch(run(node.clone()));
-        NodeTask { kind: name, name: name.to_owned(), run: Arc::new(run) }
+        NodeTask { kind: name, name: name.to_owned(), starts_early: false, run: Arc::new(run) }
     }
 
     fn source(&self, kind: NodeProblemKind, name: &str) -> Source {

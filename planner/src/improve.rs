@@ -14,7 +14,7 @@ mod sleep;
 use std::cmp::Reverse;
 
 use domain::{
-    Feature, State,
+    State,
     advice::{AdviceChange, AdviceSubject, Bounds, Proposal},
     host::{Capacity, Host},
     vm::Vm,
@@ -44,9 +44,6 @@ pub struct Plan {
 #[must_use]
 pub fn improve(state: &State, steps: u64) -> Plan {
     let mut plan = Plan::default();
-    if !state.has(Feature::Advice) {
-        return plan;
-    }
     let mut moves = Moves::new(state, Preferences::Keep, |_| Capacity::UNLIMITED);
     // A VM that waits comes before any saving, and may fill hosts as far as placement does.
     room::propose(&mut moves, &mut plan);

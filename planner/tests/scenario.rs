@@ -695,20 +695,8 @@ fn explanation_covers_every_host() {
 /// Puts all VMs on the first host, powers it off, and checks the waves of at most `parallel` failovers. A VM is
 /// `[project:]priority[>vm,vm]`, where the list is its `failover_after`.
 fn check_failover(hosts: &[&str], vms: &[&str], parallel: u64, expected: &[&str]) {
-    check_failover_in(PROTOCOL_VERSION, hosts, vms, parallel, expected);
-}
-
-/// Like `check_failover`, under the given protocol.
-fn check_failover_in(
-    protocol: u32,
-    hosts: &[&str],
-    vms: &[&str],
-    parallel: u64,
-    expected: &[&str],
-) {
     let sizes: Vec<_> = vms.iter().map(|vm| format!("{}:1/100", split_project(vm).0)).collect();
     let mut state = build_state(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
-    state.protocol_version = protocol;
     let ids: Vec<_> = state.vms.keys().copied().collect();
     let (node, admin) = (Principal::Node(1), Principal::Credential(id(1)));
     let setting = SettingCommand::Set { key: Key::FailoversParallel, value: parallel };
@@ -822,8 +810,6 @@ fn failovers_alternate_between_projects() {
     check_failover(large_hosts, vms, 1, &["vm1", "vm5", "vm2", "vm4", "vm3"]);
     check_failover(large_hosts, vms, 2, &["vm1 vm5", "vm2 vm4", "vm3"]);
     check_failover(large_hosts, vms, 9, &["vm1 vm5 vm2 vm4 vm3"]);
-    // Before protocol 5 it applies across projects.
-    check_failover_in(4, large_hosts, vms, 1, &["vm1", "vm2", "vm3", "vm5", "vm4"]);
     // A VM that waits for another yields its position to the next VM of its project.
     let vms = &["red:90>vm2", "red:10", "blue:50", "blue:50"];
     check_failover(large_hosts, vms, 2, &["vm2 vm3", "vm1 vm4"]);

@@ -142,8 +142,7 @@ impl AckTracker {
         if lost_data { Err(LostData::Sender) } else { Ok(()) }
     }
 
-    /// Records an acknowledgement by the process `run_id` of `node`. Ignored without `run_id`, which older releases do not
-    /// send.
+    /// Records an acknowledgement by the process `run_id` of `node`. Ignored if the response has no valid id.
     pub(crate) fn record_ack(&self, node: NodeId, run_id: Option<u64>, position: NodeProgress) {
         if let Some(run_id) = run_id {
             keep_newest(&mut self.acks(), node, Ack { run: run_id, position });

@@ -28,8 +28,7 @@ pub(crate) struct Marker {
     pub(crate) begun: bool,
     /// How often the directory was opened: peers refuse an older process of the same node.
     pub(crate) boots: u64,
-    /// The seal: a random seed of the log's frame checksums. Releases before cluster protocol 5 cannot read such
-    /// frames, and refuse a marker with this field.
+    /// The seal: a random seed of the log's frame checksums. `None` until a store has opened the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seal: Option<NonZeroU32>,
     /// Identity of the marker file when it was written, which reveals a copied directory. Set once there is a `seal`.
@@ -182,6 +181,19 @@ impl Directory {
     /// Records that the log has been written to.
     pub(crate) fn mark_used(&self) -> Result<(), DataDirError> {
         self.update_marker(|marker| marker.begun = true)
+    }
+
+    /// Returns the log's seal, which is created if the marker has none.
+    pub(crate) fn ensure_seal(&self) -> Result<NonZeroU32, DataDirError> {
+        if let Some(seal) = self.marker().seal {
+            return Ok(seal);
+        }
+
+        // All 32 bits of the first field are random.
+        let (random, ..) = uuid::Uuid::new_v4().as_fields();
+        let seal = NonZeroU32::new(random).unwrap_or(NonZeroU32::MAX);
+        self.update_marker(|marker| marker.seal = Some(seal))?;
+        Ok(seal)
     }
 
     /// Returns the marker's information about the log.

@@ -2,7 +2,7 @@
 //! TLS connections and the log's files are replaced. Proposals, reads, the state machine, snapshots, elections and the
 //! protocol between nodes are the real code.
 
-use std::{io, num::NonZeroU32, sync::Arc, time::Duration};
+use std::{io, sync::Arc, time::Duration};
 
 use domain::id::NodeId;
 use futures_util::{StreamExt, future::BoxFuture, stream::BoxStream};
@@ -198,8 +198,6 @@ impl Journal for MemoryLog {
     fn write_deferred(&self, record: Record) {
         self.deferred.put(record);
     }
-
-    fn seal(&self, _: NonZeroU32) {}
 
     fn slowest_sync_ms(&self) -> u32 {
         0

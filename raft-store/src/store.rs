@@ -23,6 +23,7 @@ use domain::{
     envelope::{Command, Outcome, Request},
     id::{Digest, NodeId},
     principal::Principal,
+    proposal,
 };
 use futures_util::future::BoxFuture;
 use tokio::{
@@ -126,6 +127,9 @@ impl Store {
                 // The log now contains its first checkpoint.
                 directory.mark_used()?;
                 let base = recovery::recover(&directory, &wal.index(), true)?;
+
+                // Read the log first: if the marker has lost its seal, a new one would make frames look torn.
+                wal.seal(directory.ensure_seal()?);
                 Ok::<_, DataDirError>((directory, wal, base))
             });
             let (directory, wal, base) =
@@ -144,13 +148,11 @@ impl Store {
             let copier = Copier::start(copy.0.clone(), source, copy.1, copy::BATCH_WAIT);
             let (core, stopped) = (store.core.clone(), store.resources.stop.subscribe());
             let purging = log_size::purge_by_size(core.clone(), stopped.clone());
-            let sealing =
-                core.clone().seal(Arc::downgrade(&store.resources.directory), stopped.clone());
             let resources = Arc::get_mut(&mut store.resources).expect("it is not shared yet");
             resources.copier = Some(copier.map_err(DataDirError::io(&copy.0))?);
             let serving = transport::serve(listener, tls, identity.clone(), core, stopped);
             resources.serve(async {
-                tokio::join!(serving, purging, sealing);
+                tokio::join!(serving, purging);
             });
             Ok(store)
         })
@@ -319,6 +321,19 @@ impl Store {
     #[must_use]
     pub fn views(&self) -> watch::Receiver<Arc<View>> {
         self.core.views.clone()
+    }
+
+    /// Waits until this node's state has a protocol at which the cluster serves. An empty state has none. The caller
+    /// limits the time, or cancels the wait.
+    pub fn await_upgrade(&self) -> BoxFuture<'static, ()> {
+        let mut views = self.views();
+        Box::pin(async move {
+            let is_stopped =
+                views.wait_for(|view| !proposal::awaits_upgrade(&view.state)).await.is_err();
+            if is_stopped {
+                std::future::pending().await
+            }
+        })
     }
 
     /// This node's id.

@@ -68,7 +68,7 @@ impl LocalNode {
     }
 }
 
-/// Returns the id of the responding process. Older releases do not send it.
+/// Returns the id of the responding process.
 fn run_id_of(metadata: &MetadataMap) -> Option<u64> {
     metadata.get(RUN_ID)?.to_str().ok()?.parse().ok()
 }

@@ -56,7 +56,7 @@ pub(crate) enum Record {
     /// Removes the entries up to and including this one, which a snapshot covers.
     Purge(Position),
     Committed(Position),
-    /// The known acknowledgements of the voters. Since protocol 5.
+    /// The known acknowledgements of the voters.
     Remembered(Acks),
 }
 
@@ -118,9 +118,6 @@ pub(crate) trait Journal: Send + Sync {
 
     /// Defers `record` until the next write. A later record of the same kind replaces it.
     fn write_deferred(&self, record: Record);
-
-    /// Seeds the checksums of all further frames with `seal`. Releases before cluster protocol 5 cannot read them.
-    fn seal(&self, seal: NonZeroU32);
 
     /// Returns the duration of the slowest sync since the last call, ms. One in progress counts with its age.
     fn slowest_sync_ms(&self) -> u32;
@@ -209,6 +206,11 @@ impl Wal {
             seal,
         })
     }
+
+    /// Seeds the checksums of all further frames with `seal`.
+    pub(crate) fn seal(&self, seal: NonZeroU32) {
+        self.seal.store(seal.get(), Ordering::Relaxed);
+    }
 }
 
 impl Journal for Wal {
@@ -237,10 +239,6 @@ impl Journal for Wal {
 
     fn write_deferred(&self, record: Record) {
         self.deferred.put(record);
-    }
-
-    fn seal(&self, seal: NonZeroU32) {
-        self.seal.store(seal.get(), Ordering::Relaxed);
     }
 
     fn slowest_sync_ms(&self) -> u32 {

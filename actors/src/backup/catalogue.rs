@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use backup_job::{Entry, Kind};
 use domain::{
-    Feature, Revision, State,
+    Revision, State,
     backup::{CopyState, Manifest},
     backup_store::{CLUSTER_BACKUPS_KEPT, CLUSTER_BACKUPS_LISTED, ClusterBackup},
     cluster::Cluster,
@@ -61,11 +61,7 @@ pub fn backup_revision(entry: &Entry) -> Revision {
 }
 
 /// The newest backups of all clusters.
-pub(super) fn cluster_backups(
-    state: &State,
-    entries: &[Entry],
-    cluster: &Cluster,
-) -> Vec<ClusterBackup> {
+pub(super) fn cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<ClusterBackup> {
     let backup = |entry: &Entry| {
         let (id, is_foreign) = (entry.backup.parse().ok()?, entry.name != name_in_store(cluster));
         Some(ClusterBackup {
@@ -73,11 +69,7 @@ pub(super) fn cluster_backups(
             taken_wall_ms: entry.taken_wall_ms,
             is_foreign,
             state: CopyState::Complete,
-            revision: if state.has(Feature::Recoveries) {
-                backup_revision(entry)
-            } else {
-                Revision::ZERO
-            },
+            revision: backup_revision(entry),
         })
     };
     let newest = entries.iter().rev().filter(|it| it.kind == Kind::Cluster);

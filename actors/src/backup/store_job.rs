@@ -116,8 +116,7 @@ impl Attempt<'_> {
         for backups in batches {
             self.report(BackupCommand::Found { store: self.store.clone(), backups }).await?;
         }
-        self.record(Report::ClusterBackups(cluster_backups(self.state, entries, self.cluster()?)))
-            .await;
+        self.record(Report::ClusterBackups(cluster_backups(entries, self.cluster()?))).await;
         let counts = [(found, "new"), (missing, "missing"), (unreadable, "unreadable")];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let details: String = counts.map(|(count, what)| format!(", {what}: {count}")).collect();
@@ -179,8 +178,7 @@ impl Attempt<'_> {
         };
         let damaged_ids = ids(&damaged);
         self.report_checked(&damaged_ids, true).await?;
-        let of_clusters =
-            cluster_backups(self.state, &entries, self.cluster()?).into_iter().map(|it| it.id);
+        let of_clusters = cluster_backups(&entries, self.cluster()?).into_iter().map(|it| it.id);
         let of_clusters = of_clusters.filter(|id| damaged_ids.contains(id)).collect();
         self.record(Report::DamagedClusterBackups(of_clusters)).await;
         if read_percent == 100 {
@@ -275,7 +273,7 @@ impl Attempt<'_> {
         })))
         .await?;
         let (entries, usage) = self.list().await?;
-        self.record(Report::ClusterBackups(cluster_backups(self.state, &entries, cluster))).await;
+        self.record(Report::ClusterBackups(cluster_backups(&entries, cluster))).await;
         if missing.is_empty() {
             return Ok((format!("the cluster was backed up at revision {revision}"), Some(usage)));
         }

@@ -228,7 +228,7 @@ impl StoreWorker {
             deleted(state, &self.store).take_while(|id| !state.backups.contains_key(id));
         let removed: BTreeSet<_> = of_clusters.filter(|_| update == Update::Remove).collect();
         if !removed.is_empty() {
-            self.context.record(state, &self.store, Report::RemovedClusterBackups(removed)).await;
+            self.context.record(&self.store, Report::RemovedClusterBackups(removed)).await;
         }
         Ok(report)
     }

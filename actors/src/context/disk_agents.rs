@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 use disk_agent::{HELLO_BYTES_MAX, Hello, MESSAGE_BYTES_MAX, Request, Response, Segments, script};
 use domain::{
-    Feature, State,
+    State,
     cloud_migration::{BootDisk, CloudMigration, Role},
     id::{Digest, OperationId},
 };
@@ -161,9 +161,8 @@ async fn read<T: DeserializeOwned>(from: &mut impl Connection, bytes_max: usize)
 }
 
 impl DiskAgent {
-    pub(crate) const fn disk(&self, state: &State) -> BootDisk {
+    pub(crate) const fn disk(&self) -> BootDisk {
         let Hello { size_bytes, is_uefi, has_both_loaders, .. } = self.hello;
-        let has_both_loaders = has_both_loaders && state.has(Feature::BootLoaders);
         BootDisk { size_bytes, is_uefi, has_both_loaders }
     }
 

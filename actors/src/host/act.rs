@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use domain::{host::Capability, instance::Action};
-use drivers::{DriverError, ErrorKind, ReleaseRequest};
+use drivers::{DriverError, ReleaseRequest};
 
 use super::{
     host_guard,
@@ -45,7 +45,6 @@ impl InstanceTask {
             Action::Resume => driver.resume(vm, fence, self.launch_spec.lease_fence).await?,
             Action::Release => {
                 driver.release(vm, fence).await?;
-                self.discard_pool_disks().await?;
                 details.released = self.vm_is_deleting;
             }
             Action::ReleaseRetaining => {
@@ -60,7 +59,7 @@ impl InstanceTask {
                     reason: FAILOVER_REASON.to_owned(),
                 };
                 driver.release_keep_disks(&orphan, fence).await?;
-                details.released = self.vm_is_deleting && !self.discards_pool_disks;
+                details.released = self.vm_is_deleting;
             }
             Action::Receive => {
                 details.endpoint = Some(driver.migration()?.receive(&self.launch_spec).await?);
@@ -91,24 +90,6 @@ impl InstanceTask {
         if !limits.is_unlimited() {
             let call = self.driver().set_rate_limits(vm.id, self.row.fence, &limits);
             let _ = tokio::time::timeout(TIMEOUT, call).await;
-        }
-    }
-
-    /// Removes a deleted VM's disks from their pool, as protocols 4 and 5 expect.
-    async fn discard_pool_disks(&self) -> Result<(), DriverError> {
-        let (Some(pool), Some(identity), true) =
-            (&self.launch_spec.spec.pool, self.launch_spec.pool, self.discards_pool_disks)
-        else {
-            return Ok(());
-        };
-        let (vm, fence) = (self.row.vm, self.row.fence);
-        match self.driver().discard(vm, fence, pool, identity).await {
-            // No host has reported creating the disks, so they may not exist.
-            Err(error) if !self.launch_spec.disks_created && error.kind != ErrorKind::Fenced => {
-                tracing::warn!(vm = %self.row.vm, %error, "cannot delete the VM's files in its pool, if it has any there; leaving them");
-                Ok(())
-            }
-            discarded => discarded,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use domain::{Feature, State, envelope::Command, host::Capability, vm::Cpus};
+use domain::{State, envelope::Command, host::Capability, vm::Cpus};
 use tokio::time::Instant;
 
 use super::{HostState, sweep::ask};
@@ -21,19 +21,17 @@ impl HostState {
     pub(super) async fn check_capabilities(&mut self, state: &State) {
         let is_due = Instant::now() >= self.next_driver_check
             || self.checked_protocol != state.protocol_version;
-        if is_due && let Some(answers) = self.ask_capabilities(state).await {
+        if is_due {
+            let answers = self.ask_capabilities().await;
             self.report_capabilities(state, answers).await;
         }
     }
 
-    /// May take seconds. `None` if the protocol in force cannot store the answers.
-    pub(super) async fn ask_capabilities(&self, state: &State) -> Option<Answers> {
-        if !state.has(Feature::Capabilities) {
-            return None;
-        }
+    /// May take seconds.
+    pub(super) async fn ask_capabilities(&self) -> Answers {
         let driver = &self.context.host.driver;
         let (cpus, lacks) = tokio::join!(ask(driver.cpus()), ask(driver.lacks()));
-        Some(Answers { cpus, lacks })
+        Answers { cpus, lacks }
     }
 
     /// Reports the answers that differ from the state.

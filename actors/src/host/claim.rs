@@ -184,7 +184,7 @@ impl HostState {
         // A new VM keeps the network and hardware that the ready hosts support, so ask before the host is ready. A known
         // host keeps its last report.
         let is_new = !state.hosts.contains_key(&grant.host);
-        let answers = if is_new { self.ask_capabilities(state).await } else { None };
+        let answers = if is_new { Some(self.ask_capabilities().await) } else { None };
         let (host, driver) = (&self.context.host, grant.driver.clone());
         match self.request_lease(grant).await {
             Ok(()) => {

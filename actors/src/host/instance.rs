@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
-    Feature, Revision, State,
+    Revision, State,
     id::VmId,
     image::Image,
     instance::{
@@ -94,8 +94,6 @@ pub(super) struct InstanceTask {
     pub(super) operation_waits: bool,
     /// Whether the VM is being deleted.
     pub(super) vm_is_deleting: bool,
-    /// Whether its disks in a pool are removed with the instance. Only before protocol 6.
-    pub(super) discards_pool_disks: bool,
     /// Whether the guest may run only with a deadline from its project's site lease.
     pub(super) needs_site_lease: bool,
     /// Whether a reboot is a hard reset.
@@ -189,9 +187,6 @@ impl InstanceTask {
             plan_revision: needs_plan.then(|| state.revision()),
             operation_waits,
             vm_is_deleting: vm.deleting,
-            discards_pool_disks: vm.deleting
-                && vm.pool.is_some()
-                && !state.has(Feature::UnifiedRemoval),
             needs_site_lease: state.needs_site_lease(vm),
             is_hard_reset: vm.reset,
             trace,

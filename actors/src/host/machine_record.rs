@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::{
-    Feature, State,
+    State,
     host::Shortage,
     id::HostId,
     instance::{Failure, Instance, ObservedState, Phase, Report, Role},
@@ -24,28 +24,22 @@ pub(super) fn expect_machines(driver: &dyn Driver, state: &State, zone: HostId) 
 }
 
 /// Returns the machine that the driver saw for the row, unless it belongs to another rental.
-fn observed_machine(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
-    let machine =
-        driver.market().filter(|_| state.has(Feature::MachineRecords))?.machine(row.vm)?;
+fn observed_machine(driver: &dyn Driver, row: &Instance) -> Option<MachineRecord> {
+    let machine = driver.market()?.machine(row.vm)?;
     row.rental.as_ref().is_none_or(|rental| rental.since == machine.since).then_some(machine)
 }
 
 /// Whether the row needs a report only to update its machine. A report would clear the row's failure, so a failed row
 /// waits for the next report, unless it has no rental recorded.
-pub(super) fn is_outdated(driver: &dyn Driver, state: &State, row: &Instance) -> bool {
+pub(super) fn is_outdated(driver: &dyn Driver, row: &Instance) -> bool {
     let may_report = row.role == Role::Active && (row.failure.is_none() || row.rental.is_none());
     may_report
-        && observed_machine(driver, state, row)
-            .is_some_and(|it| row.machine.as_deref() != Some(&it))
+        && observed_machine(driver, row)
+            .is_some_and(|machine| row.machine.as_deref() != Some(&machine))
 }
 
 /// Adds the machine to a report, and the driver's message about it.
-pub(super) fn add_machine(
-    driver: &dyn Driver,
-    state: &State,
-    row: &Instance,
-    report: Report,
-) -> Report {
+pub(super) fn add_machine(driver: &dyn Driver, row: &Instance, report: Report) -> Report {
     let Some(market) = driver.market().filter(|_| report.observed != ObservedState::Absent) else {
         return report;
     };
@@ -53,21 +47,17 @@ pub(super) fn add_machine(
     let was_stopped = row.phase == Phase::Stopped && report.observed != ObservedState::Running;
     let notice = market.status_message(row.vm).filter(|_| !was_stopped);
     let notice = notice.map(|message| Failure { permanent: false, message, refused: false });
-    let machine = observed_machine(driver, state, row).map(Arc::new);
+    let machine = observed_machine(driver, row).map(Arc::new);
     Report { machine, failure: report.failure.or(notice), ..report }
 }
 
 impl InstanceTask {
     pub(super) fn with_machine(&self, report: Report) -> Report {
-        add_machine(self.driver(), &self.context.store.view().state, &self.row, report)
+        add_machine(self.driver(), &self.row, report)
     }
 
-    /// Returns the cause of a provider's refusal. `None` up to cluster protocol 5, whose reports have no field for it.
+    /// Returns the cause of a provider's refusal.
     pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
-        let market = self
-            .driver()
-            .market()
-            .filter(|_| self.context.store.view().state.has(Feature::Shortages));
-        market?.shortage(refusal)
+        self.driver().market()?.shortage(refusal)
     }
 }

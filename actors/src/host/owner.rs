@@ -8,7 +8,7 @@ use domain::{
     id::VmId,
     instance::{Instance, Phase, Role},
 };
-use drivers::{ErrorKind, Owner, Ownership};
+use drivers::{Owner, Ownership};
 use raft_store::Consistency;
 
 use super::{HostState, LocalHost, instance::with_timeout};
@@ -157,11 +157,7 @@ impl HostState {
             OwnerCheck::Ours => Ok(()),
             OwnerCheck::NotOurs(reason) => Err(reason),
             OwnerCheck::NeedsMarker(owner) => {
-                match with_timeout(host.driver.set_owner(&owner)).await {
-                    // Older drivers do not support markers.
-                    Err(error) if error.kind != ErrorKind::Protocol => Err(error.to_string()),
-                    Ok(()) | Err(_) => Ok(()),
-                }
+                with_timeout(host.driver.set_owner(&owner)).await.map_err(|error| error.to_string())
             }
         }
     }

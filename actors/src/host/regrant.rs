@@ -2,7 +2,7 @@
 //! and to end an absence: the lease extension for a planned stop.
 
 use domain::{
-    Feature, State,
+    State,
     host::{Grant, Host},
 };
 use raft_store::ProposeError;
@@ -38,7 +38,7 @@ fn is_needed(state: &State, host: &Host, grant: &Grant) -> bool {
         foreign: machine.foreign_vms,
     };
     let was_away = state.leases.get(&host.id).is_some_and(|lease| lease.absence.is_some());
-    current != *grant || (was_away && state.has(Feature::AbsenceEnds))
+    current != *grant || was_away
 }
 
 impl HostState {

@@ -2,7 +2,6 @@
 //! is made only once. Transient errors are waited out and never fail the VM.
 
 use domain::{
-    Feature,
     id::OperationId,
     instance::{Action, Failure, Instance, ObservedState, Report},
     limit,
@@ -60,8 +59,7 @@ const fn is_capacity_refusal(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
-/// Converts an error into a report's failure. Only providers set `refused`. A hypervisor with a full disk must not: it
-/// may report under cluster protocol 4, which lacks the field.
+/// Converts an error into a report's failure. Only providers set `refused`.
 pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
     Failure {
         permanent: error.kind.is_permanent(),
@@ -173,9 +171,7 @@ impl InstanceTask {
     async fn show_retry_reason(&self, error: &DriverError) {
         let shown = self.row.failure.as_deref();
         // A release has its own rule for replacing a message.
-        if (self.vm_is_deleting && shown.is_some())
-            || !self.context.store.view().state.has(Feature::Shortages)
-        {
+        if self.vm_is_deleting && shown.is_some() {
             return;
         }
         let Some(cause) = retry_reason(shown, error) else { return };

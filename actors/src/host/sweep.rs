@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::{
-    Feature, State,
+    State,
     disk::Layer,
     envelope::Command,
     host::{Capability, HostCommand},
@@ -91,8 +91,7 @@ impl HostState {
             if is_zone && (is_deleting(state, instance) || is_failed_launch(instance, seen)) {
                 continue;
             }
-            let is_outdated =
-                seen.is_some() && machine_record::is_outdated(driver, state, instance);
+            let is_outdated = seen.is_some() && machine_record::is_outdated(driver, instance);
             let is_proof = seen.is_some_and(|seen| {
                 state.proves_user(instance, seen.observed, seen.applied_changes)
             });
@@ -100,7 +99,7 @@ impl HostState {
             if let Some(report) = report_if_changed(instance, seen).or_else(due_report) {
                 let preempted = operation_if_preempted(driver, instance, report.observed);
                 let report = Report { preempted, ..report };
-                let report = machine_record::add_machine(driver, state, instance, report);
+                let report = machine_record::add_machine(driver, instance, report);
                 let reporter = self.context.reporter.clone();
                 reports.spawn(async move { reporter.report(report).await });
             }
@@ -176,7 +175,7 @@ impl HostState {
         const TIMEOUT: Duration = Duration::from_secs(3);
         const MIN_INTERVAL: Duration = Duration::from_secs(60);
         let host = &self.context.host;
-        let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::DiskSpace)) else {
+        let Some(row) = state.hosts.get(&host.id) else {
             return;
         };
         if Instant::now() < self.next_space_report {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use domain::{
-    Feature, Fence, State,
+    Fence, State,
     disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
     host::Capability,
@@ -144,7 +144,7 @@ impl HostState {
             tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
             self.volumes.back_off();
             let waiting = deleted_vm(state, &files).filter(|vm| vm.operation.is_some());
-            if let Some(vm) = waiting.filter(|_| state.has(Feature::UnifiedRemoval)) {
+            if let Some(vm) = waiting {
                 let message = error.message;
                 self.report_volumes(VolumeCommand::RemovalFailed { vm: vm.id, message }).await;
             }
@@ -153,14 +153,8 @@ impl HostState {
             return;
         }
         self.volumes.retry_delays = None;
-        let command = match state.has(Feature::FencedRemovals) {
-            true => {
-                VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: removed_files }
-            }
-            false => {
-                VolumeCommand::Removed(removed_files.iter().map(|it| (it.owner, it.copy)).collect())
-            }
-        };
+        let command =
+            VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: removed_files };
         self.report_volumes(command).await;
     }
 

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use domain::{
-    Feature,
     image::Image,
-    instance::{Action, Awaited, ObservedState, Report, Role},
+    instance::{Action, Awaited, ObservedState, Report},
 };
 use drivers::{DriverError, ErrorKind};
 use tokio::sync::watch;
@@ -74,13 +73,7 @@ impl InstanceTask {
 
     /// Ends the task, so that the host's sweeps see the guest during the download.
     async fn wait_for_image(&self, awaited: Awaited) -> Result<(), String> {
-        if self.can_report_waits() {
-            self.report_wait(awaited).await;
-        } else if self.row.role == Role::Active {
-            // Before protocol 8 only a failure can be shown. This kind is reported once, but would end a migration.
-            let failure = DriverError::new(ErrorKind::Locked, awaited.reason);
-            let _ = self.observe_and_report(Some(failure)).await;
-        }
+        self.report_wait(awaited).await;
         Err(AWAITS_IMAGE.to_owned())
     }
 
@@ -127,11 +120,6 @@ impl InstanceTask {
     pub(super) fn awaits_lock(&self, error: &DriverError) -> bool {
         error.kind == ErrorKind::Locked
             && matches!(self.action, Some(Action::Prepare | Action::Start | Action::Receive))
-            && self.can_report_waits()
-    }
-
-    fn can_report_waits(&self) -> bool {
-        self.context.store.view().state.has(Feature::Waits)
     }
 
     /// Whether the state shows a wait, which the next report ends.
@@ -144,7 +132,7 @@ impl InstanceTask {
     pub(super) async fn report_wait(&self, awaited: Awaited) {
         let view = self.context.store.view();
         let Some(row) = view.state.instances.get(&self.row.id) else { return };
-        if !self.can_report_waits() || !view.state.is_wait_report_due(row, &awaited) {
+        if !view.state.is_wait_report_due(row, &awaited) {
             return;
         }
 

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use domain::{Feature, envelope::Command, limit::LINK_ITEMS_MAX, network::LinkReport};
+use domain::{envelope::Command, limit::LINK_ITEMS_MAX, network::LinkReport};
 use net_protocol::{Error, Link};
 use ractor::ActorProcessingErr;
 use raft_store::ProposeError;
@@ -65,16 +65,14 @@ impl LinkReporter {
         let state = store.view().state.clone();
 
         // A node that does not rent is one that cannot reach the clouds.
-        let may_dial = self.context.clouds.is_some() && state.has(Feature::Gates);
+        let may_dial = self.context.clouds.is_some();
         let report = LinkReport { dials: report.dials && may_dial, ..report };
         if state.host_links.get(&host.id).is_some_and(|link| link.report == report) {
             return Ok(());
         }
         // Report as soon as the lease is granted: a VM that is created before any host has a link stays on its host's NAT.
         let mut views = store.views();
-        let may_report = views.wait_for(|view| {
-            view.state.has(Feature::Networks) && host_if_leased(store, &view.state, host).is_some()
-        });
+        let may_report = views.wait_for(|view| host_if_leased(store, &view.state, host).is_some());
         let state = match tokio::time::timeout(INTERVAL, may_report).await {
             Ok(Ok(view)) => view.state.clone(),
             Ok(Err(_)) | Err(_) => return Err(Failure::Unavailable),

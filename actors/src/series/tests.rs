@@ -96,25 +96,18 @@ fn means_and_peaks(series: &Series) -> [Vec<f32>; 2] {
 /// The offsets and the lengths are literal, because releases have written such files.
 #[test]
 fn old_files_keep_their_means_and_get_peaks() {
-    for (what, length, format, peak, new_length) in [
-        ("converted", 195_872, Format::Peaks, 61.0, 380_192),
-        ("converted twice", 195_872, Format::Waits, 61.0, 502_592),
-        ("gets waits", 380_192, Format::Waits, 61.0, 502_592),
-        ("killed right after extending the file", 380_192, Format::Peaks, 61.0, 380_192),
-        ("the older release may return", 195_872, Format::Means, 2.0, 195_872),
-        ("never converted back", 380_192, Format::Means, 61.0, 380_192),
-    ] {
+    for (what, length) in [("only means", 195_872), ("no waits", 380_192)] {
         let file = tempfile::NamedTempFile::new().unwrap();
         let slot = [&(BEGIN / 600).to_le_bytes()[..], &5_f32.to_le_bytes()].concat();
         file.as_file().write_all_at(b"novacron-series1", 0).unwrap();
         file.as_file().write_all_at(&slot, 57_632 + BEGIN / 600 % 4_320 * 32).unwrap();
         file.as_file().set_len(length).unwrap();
-        let series = Series::at(file.path().to_owned()).in_format(format);
+        let series = Series::at(file.path().to_owned());
         assert_eq!(means_and_peaks(&series), [[5.0], [5.0]], "{what}");
         series.write(&spike(BEGIN + 600), None).unwrap();
         series.close(Some(BEGIN + 1_190)).unwrap();
-        assert_eq!(means_and_peaks(&series), [[5.0, 2.0], [5.0, peak]], "{what}");
-        assert_eq!(file.as_file().metadata().unwrap().len(), new_length, "{what}");
+        assert_eq!(means_and_peaks(&series), [[5.0, 2.0], [5.0, 61.0]], "{what}");
+        assert_eq!(file.as_file().metadata().unwrap().len(), 502_592, "{what}");
     }
 }
 
@@ -131,19 +124,16 @@ fn steps_around_a_wrong_clock_are_kept() {
 }
 
 #[test]
-fn needed_memory_is_left_out_while_an_older_release_may_return() {
-    for (format, needed) in [(Format::Peaks, 7.0), (Format::Means, 0.0)] {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let series = Series::at(file.path().to_owned()).in_format(format);
-        let sample = Sample::from_values([1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0]);
-        series.write(&[(BEGIN, sample)], None).unwrap();
-        series.write(&[(BEGIN + 600, sample)], None).unwrap();
-        let read = series.read(Statistic::Peak, Step::Minutes10, BEGIN, BEGIN).unwrap();
-        assert_eq!(read, [(BEGIN, Sample { memory_needed_bytes: needed, ..sample })]);
-        let values = [1_f32, 2.0, 3.0, 4.0, 5.0, 6.0].map(f32::to_le_bytes);
-        let old_slot = [&(BEGIN / 10).to_le_bytes(), values.as_flattened()].concat();
-        assert_eq!(std::fs::read(&file).unwrap()[32..64] == old_slot, format == Format::Means);
-    }
+fn needed_memory_has_a_peak() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let series = Series::at(file.path().to_owned());
+    let sample = Sample::from_values([1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0]);
+
+    series.write(&[(BEGIN, sample)], None).unwrap();
+    series.write(&[(BEGIN + 600, sample)], None).unwrap();
+
+    let read = series.read(Statistic::Peak, Step::Minutes10, BEGIN, BEGIN).unwrap();
+    assert_eq!(read, [(BEGIN, sample)]);
 }
 
 #[test]
@@ -157,22 +147,18 @@ fn overlapping_readings_keep_the_peak() {
 }
 
 #[test]
-fn waits_are_averaged_like_usage_unless_an_older_release_may_return() {
+fn waits_are_averaged_like_usage() {
     let waiting = Sample::from_values([1.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 4.0, 30.0, 20.0, 10.0]);
     let halved = Sample::from_values([1.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 2.0, 15.0, 10.0, 5.0]);
-    for (format, first, mean) in
-        [(Format::Waits, waiting, halved), (Format::Peaks, cpus(1.0), cpus(1.0))]
-    {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let series = Series::at(file.path().to_owned()).in_format(format);
-        let read = |step, at_s| series.read(Statistic::Mean, step, at_s, at_s).unwrap();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let series = Series::at(file.path().to_owned());
+    let read = |step, at_s| series.read(Statistic::Mean, step, at_s, at_s).unwrap();
 
-        series.write(&[(BEGIN, waiting), (BEGIN + 10, cpus(1.0))], None).unwrap();
-        assert_eq!(read(Step::Seconds10, BEGIN), [(BEGIN, first)]);
+    series.write(&[(BEGIN, waiting), (BEGIN + 10, cpus(1.0))], None).unwrap();
+    assert_eq!(read(Step::Seconds10, BEGIN), [(BEGIN, waiting)]);
 
-        // An hour later the ring has come round, and the old waits must not appear again.
-        series.write(&[(BEGIN + 3_600, cpus(1.0))], None).unwrap();
-        assert_eq!(read(Step::Seconds10, BEGIN + 3_600), [(BEGIN + 3_600, cpus(1.0))]);
-        assert_eq!(read(Step::Minutes10, BEGIN), [(BEGIN, mean)]);
-    }
+    // An hour later the ring has come round, and the old waits must not appear again.
+    series.write(&[(BEGIN + 3_600, cpus(1.0))], None).unwrap();
+    assert_eq!(read(Step::Seconds10, BEGIN + 3_600), [(BEGIN + 3_600, cpus(1.0))]);
+    assert_eq!(read(Step::Minutes10, BEGIN), [(BEGIN, halved)]);
 }

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Feature, Revision, State, codec,
+    Revision, State, codec,
     id::{HostId, VmId},
     limit,
     replica::{Transfer, TransferFailure},
@@ -42,12 +42,9 @@ pub(crate) fn interrupted(error: impl std::fmt::Display) -> Failure {
     (TransferFailure::Interrupted, error.to_string())
 }
 
-/// Makes the sender ask again later. A node of an older release knows only interruptions.
-fn waiting(state: &State, reason: &str) -> Failure {
-    match state.has(Feature::Waits) {
-        true => (TransferFailure::Waiting, reason.to_owned()),
-        false => interrupted(reason),
-    }
+/// Makes the sender ask again later.
+fn waiting(reason: &str) -> Failure {
+    (TransferFailure::Waiting, reason.to_owned())
 }
 
 /// Returns the VM's launch spec, after fetching its image. A failover then does not wait for the image.
@@ -62,7 +59,7 @@ pub(crate) async fn launch_with_image(
 
     match images.fetch_missing(store, &launch.image, Some(vm)).await {
         Ok(Fetch::Complete) => {}
-        Ok(Fetch::Waiting(awaited)) => return Err(waiting(state, &awaited.reason)),
+        Ok(Fetch::Waiting(awaited)) => return Err(waiting(&awaited.reason)),
         Err(error) => return Err(interrupted(error.message)),
     }
     launch.image_paths = images.paths(&launch.image).unwrap_or_default();
@@ -100,7 +97,7 @@ pub(super) async fn write(
     };
     let write = while_advancing(&*host.driver, vm, write, |_| ());
     let Ok(written) = tokio::time::timeout(RESPONSE_TIME, write).await else {
-        return Err(waiting(state, "the replica's disks are being written"));
+        return Err(waiting("the replica's disks are being written"));
     };
 
     written.map_err(|DriverError { kind, message }| {

@@ -8,7 +8,7 @@ pub(crate) use cursor::Cursors;
 use std::cmp::Ordering;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use domain::{Feature, id::Digest, name::Name};
+use domain::{id::Digest, name::Name};
 use proto::{convert::invalid, field::Order, v1};
 use serde::Serialize;
 use tonic::Status;
@@ -35,10 +35,9 @@ impl<'a, T> LazyRow<'a, T> {
 }
 
 impl Api {
-    /// The cursors of the current caller. `None` during an upgrade, since an older node refuses a token that names one.
-    pub(super) fn cursors(&self) -> Result<Option<CallerCursors>, Status> {
-        let caller = auth::caller()?.principal;
-        Ok(self.store.latest()?.has(Feature::ListCursors).then(|| self.cursors.of(caller)))
+    /// The cursors of the current caller.
+    pub(super) fn cursors(&self) -> Result<CallerCursors, Status> {
+        Ok(self.cursors.of(auth::caller()?.principal))
     }
 }
 
@@ -126,15 +125,15 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
 /// Like [`page_after`], for a list that can have very many pages. If it is sorted and no row is deleted or renamed, only
 /// the first, the second and the last page read all rows. The others look theirs up, in the order that the second found.
 pub(super) fn page_of_many<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
-    cursors: Option<&CallerCursors>,
+    cursors: &CallerCursors,
     page: Option<v1::Page>,
     (message, scope): (&str, &str),
     rows: impl Fn(Option<&str>) -> R,
 ) -> Result<(Vec<T>, String), Status> {
-    let kept = cursors.zip(page.as_ref()).and_then(|(cursors, it)| cursors.take(&it.page_token));
+    let kept = page.as_ref().and_then(|page| cursors.take(&page.page_token));
     let query = Query::parse(page, message, scope)?;
     // Most callers want only the first page, and need no cursor.
-    let (Some(cursors), Some(order), Some(_)) = (cursors, &query.order, &query.after) else {
+    let (Some(order), Some(_)) = (&query.order, &query.after) else {
         return Ok(query.read(rows));
     };
     let find_row =

@@ -103,7 +103,7 @@ fn copy(source: &Value, target: &mut Value, path: &[String]) {
     };
     match (source.get(step), rest) {
         (Some(value), []) => drop(fields.insert(step.clone(), value.clone())),
-        // A spec without one of these two fields keeps its value, because older clients drop it.
+        // A spec without one of these two fields keeps its value, so they are reset explicitly.
         (None, []) if step == "diskLimits" && fields.get(step).is_some_and(Value::is_object) => {
             drop(fields.insert(step.clone(), Map::new().into()))
         }

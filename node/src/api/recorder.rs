@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use anyhow::{Context, Result};
-use domain::{Feature, audit::Record, limit::truncate_to, vm::Vm};
+use domain::{audit::Record, limit::truncate_to, vm::Vm};
 use parking_lot::{Mutex, MutexGuard};
 use raft_store::Store;
 use tonic::{Code, Status};
@@ -47,8 +47,8 @@ impl Recorder {
         self.minute.lock()
     }
 
-    /// Begins the record of a call. Also returns whether its caller has emergency access. `None` before protocol 7.
-    fn begin(&self, call: &Call, result: &str) -> Option<(Record, bool)> {
+    /// Begins the record of a call. Also returns whether its caller has emergency access.
+    fn begin(&self, call: &Call, result: &str) -> (Record, bool) {
         let (view, facts) = (self.store.view(), call.facts().clone());
         let [project, object] =
             [facts.project, facts.object].map(|it| it.map(|it| it.to_string()).unwrap_or_default());
@@ -59,9 +59,7 @@ impl Recorder {
         let credential = facts.credential.and_then(|id| view.state.credentials.get(&id));
         credential.inspect(|it| record.set_caller(it));
         record.resolve_object(&view.state);
-        view.state
-            .has(Feature::Audit)
-            .then(|| (record, credential.is_some_and(|it| it.emergency.is_some())))
+        (record, credential.is_some_and(|credential| credential.emergency.is_some()))
     }
 
     /// Records that the current call accesses a VM, or the cluster.
@@ -86,7 +84,7 @@ impl Recorder {
         detail: &str,
         name_object: impl FnOnce(&mut Record),
     ) -> Result<(), Status> {
-        let Some((mut record, is_emergency)) = self.begin(call, Record::OK) else { return Ok(()) };
+        let (mut record, is_emergency) = self.begin(call, Record::OK);
         record.detail = truncate_to(detail, DETAIL_BYTES_MAX);
         name_object(&mut record);
         if record.requested_id == record.object_id {
@@ -118,7 +116,8 @@ impl Recorder {
         if code == Record::OK {
             self.record_user_data(call).await?;
         }
-        if is_refused && let Some((record, _)) = self.begin(call, code) {
+        if is_refused {
+            let (record, _) = self.begin(call, code);
             // The call is refused anyway.
             let _ = Box::pin(self.record(self.limit_refusals(record))).await;
         }

@@ -159,9 +159,6 @@ pub(super) use forward;
 
 pub(super) fn refused(error: client::Error) -> Status {
     match error {
-        client::Error::Refused(status) if status.code() == Code::Unimplemented => {
-            host_unreachable("the node that drives the host runs an older version; upgrade it")
-        }
         client::Error::Refused(status) => *status,
         client::Error::InvalidOption(_)
         | client::Error::Unreachable(_)

@@ -33,7 +33,7 @@ pub(super) use losses::Run;
 use std::sync::Arc;
 
 use domain::{
-    Feature, Registered, Revision, State,
+    Registered, Revision, State,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
     id::VmId,
@@ -41,6 +41,7 @@ use domain::{
     name::Name,
     principal::{Principal, Role},
     project::Project,
+    proposal,
     rejected::{Reason, Rejected},
     scope::Scope,
     setting::Key,
@@ -225,11 +226,6 @@ impl CallerView {
         self.state().cluster.as_ref().map_or("", |cluster| cluster.name.as_str())
     }
 
-    /// Whether the protocol in force has the feature.
-    pub(super) fn has(&self, feature: Feature) -> bool {
-        self.state().has(feature)
-    }
-
     pub(super) fn setting(&self, key: Key) -> u64 {
         self.state().setting(key)
     }
@@ -267,7 +263,10 @@ impl CallerView {
         command: Command,
     ) -> Result<Outcome, Rejected> {
         let state = self.state();
-        state.ensure_protocol(command.protocol())?;
+
+        // A dry run must be refused like the proposal, and must not show the losses under rules that are only replayed.
+        proposal::check(state, &command)?;
+
         let envelope = Envelope {
             at_ms: state.now_ms,
             wall_ms: crate::clock::wall_ms(),

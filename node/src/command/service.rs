@@ -61,7 +61,7 @@ pub(super) async fn start(config: &Config) -> Result<()> {
 }
 
 /// Waits until the cluster knows that the host can connect networks: a VM that is created earlier stays on its host's
-/// NAT. A timeout is no error, because a cluster that is being upgraded makes no plans.
+/// NAT. A timeout is no error, because a cluster without a quorum makes no plans.
 fn await_plan() {
     const TIMEOUT: Duration = Duration::from_secs(10);
     let client = net_protocol::Client { socket: NETWORK_SOCKET.into(), timeout: TIMEOUT };

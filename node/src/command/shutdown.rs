@@ -111,7 +111,7 @@ async fn await_node(data: Option<&Path>, earlier: Option<SystemTime>) -> bool {
     true
 }
 
-/// Whether a quorum says that the shutdown has ended. Nodes with protocol 7 may not list it.
+/// Whether a quorum says that the shutdown has ended.
 async fn has_started_again(common: &GlobalOptions) -> bool {
     let Ok(client) = common.client() else { return false };
     let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
@@ -120,6 +120,5 @@ async fn has_started_again(common: &GlobalOptions) -> bool {
     let Ok(Ok(cluster)) = timeout(Duration::from_secs(3), call).await else { return false };
 
     let is_down = |activity: &v1::Activity| activity.kind == "shutdown" && activity.step != "start";
-    cluster.protocol_version >= domain::Feature::ShutdownHolds.protocol()
-        && !cluster.activities.iter().any(is_down)
+    !cluster.activities.iter().any(is_down)
 }

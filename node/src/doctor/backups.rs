@@ -1,7 +1,7 @@
 //! Checks backups: VMs without a recent one, the stores, and the programs that this machine needs for them.
 
 use cli::Finding;
-use client::{Client, Code, Error, v1};
+use client::{Client, Error, v1};
 use v1::{stores_client::StoresClient, vm_backups_client::VmBackupsClient};
 
 use crate::{backup_program, config::Config};
@@ -27,7 +27,7 @@ impl Programs {
     }
 }
 
-/// Finds nothing in an older cluster, which lacks the calls. A project's credential may not list stores.
+/// Leaves out the stores for a project's credential, which may not list them.
 pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     let call = client.call(v1::ListStoresRequest::default(), async |channel, request| {
         StoresClient::new(channel).list_stores(request).await
@@ -36,7 +36,6 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     let has_no_store = stores.as_ref().is_some_and(Vec::is_empty);
     let mut findings = match check_vms(client, has_no_store).await {
         Ok(findings) => findings,
-        Err(error) if error.code() == Some(Code::Unimplemented) => Vec::new(),
         Err(error) => {
             let found = format!("the backups could not be listed: {error}");
             vec![Finding::skipped("backups", found, "retry in a moment")]

@@ -204,14 +204,10 @@ fn check_versions(cluster: &v1::Cluster) -> Option<Finding> {
 }
 
 fn check_receivers(cluster: &v1::Cluster) -> impl Iterator<Item = Finding> {
-    // Until the upgrade has ended, the response does not say of which kind a receiver is.
-    let is_kind_known = cluster.protocol_version >= domain::Feature::NodeProblems.protocol();
-    let section = if is_kind_known { "[[receiver]]" } else { "[[receiver]] or [[audit_receiver]]" };
-
-    cli::other_receiver_failures(cluster).map(move |(name, reason)| {
-        let found = format!("it did not accept its last notification: {reason}");
+    cli::other_receiver_failures(cluster).map(|(name, reason)| {
+let found = format!("it did not accept its last notification: {reason}");
         let remedy = format!(
-            "correct the server, or the receiver with `novacron receiver update` or in its {section}; then run `novacron alert test {name}`"
+            "correct the server, or the receiver with `novacron receiver update` or in its [[receiver]]; then run `novacron alert test {name}`"
         );
         Finding::bad(&format!("receiver.{name}"), found, remedy)
     })
@@ -275,7 +271,7 @@ async fn check_stuck_operations(client: &Client) -> Option<Finding> {
 }
 
 /// Reports providers that refuse their credentials, or are on hold until an admin confirms them after a restore or
-/// recovery. An error is ignored: an older cluster lacks the call, and a project's credential may not use it.
+/// recovery. An error is ignored: a project's credential may not list providers.
 async fn check_providers(client: &Client) -> Vec<Finding> {
     let request = v1::ListProvidersRequest::default();
     let call = client.call(request, async |channel, request| {

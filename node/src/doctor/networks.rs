@@ -120,7 +120,7 @@ fn no_response(check: &str, error: &Error) -> Finding {
 
 fn check_process(check: &str, observed: &Observed) -> Vec<Finding> {
     if observed.plan.is_none() {
-        let remedy = "the node sends one when it runs, has a quorum, and all nodes are upgraded";
+        let remedy = "the node sends one when it runs and has a quorum";
         return vec![Finding::warning(check, "novacron-net responds, but has no plan", remedy)];
     }
     if observed.status.problems.is_empty() {

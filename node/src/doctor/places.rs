@@ -37,12 +37,12 @@ struct RestrictedVm {
     misplacement: String,
 }
 
-/// Finds nothing if an older cluster lacks the calls, or if a project's credential may not list hosts.
+/// Finds nothing for a project's credential, which may not list hosts.
 pub(super) async fn check(client: &Client, nodes: &[v1::Node]) -> Vec<Finding> {
     let places = match tokio::time::timeout(TIMEOUT, Places::read(client)).await {
         Ok(Ok(places)) => places,
         Ok(Err(error)) => {
-            if matches!(error.code(), Some(Code::Unimplemented | Code::PermissionDenied)) {
+            if error.code() == Some(Code::PermissionDenied) {
                 return Vec::new();
             }
             let found = format!("the hosts and VMs could not be listed: {error}");

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use raft_store::identity::authority_created_s;
 use v1::{rented_hosts_client::RentedHostsClient, upkeep_client::UpkeepClient};
 
-/// Finds nothing if an older cluster lacks the call, or if a project's credential may not make it.
+/// Finds nothing for a project's credential, which may not list rented hosts.
 pub(super) async fn check(client: &Client) -> Vec<Finding> {
     let listed = client.call(v1::ListRentedHostsRequest::default(), async |channel, request| {
         RentedHostsClient::new(channel).list_rented_hosts(request).await

@@ -1,5 +1,5 @@
-//! Checks for orphans, and for encrypted disks that would be lost with the cluster. Refused calls are ignored: an older
-//! cluster lacks them, and a project's credential may not use them.
+//! Checks for orphans, and for encrypted disks that would be lost with the cluster. Refused calls are ignored: a
+//! project's credential may not use them.
 
 use std::time::Duration;
 

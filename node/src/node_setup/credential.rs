@@ -7,7 +7,6 @@ use std::{
 
 use anyhow::{Context, Result};
 use domain::{
-    Feature,
     credential::{CredentialCommand, NodeCredential},
     envelope::Command,
     id::{CredentialId, Digest},
@@ -49,15 +48,16 @@ pub fn is_credential_pending(data: &Path) -> bool {
     request_file(data).exists()
 }
 
-/// Registers the requested credential, if there is one. In a cluster with older nodes it waits for their upgrade.
+/// Registers the requested credential, if there is one.
 pub async fn register_credential(store: Store, data: PathBuf) {
-    const POLL_INTERVAL: Duration = Duration::from_millis(200);
     const RETRY_DELAY_MAX: Duration = Duration::from_secs(600);
+
+    // A node that has just joined has no state yet.
+    store.await_upgrade().await;
+
     let mut delay = Duration::from_secs(1);
     while raft_store::off_worker(|| is_credential_pending(&data)) {
-        if !store.view().state.has(Feature::NodeCredentials) {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        } else if let Err(error) = propose(&store, &request_file(&data)).await {
+        if let Err(error) = propose(&store, &request_file(&data)).await {
             let error = format!("{error:#}");
             tracing::warn!(%error, "cannot register this machine's credential; retrying");
             tokio::time::sleep(delay).await;

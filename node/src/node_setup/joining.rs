@@ -3,7 +3,7 @@
 use std::{net::IpAddr, path::Path, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use domain::{Feature, cluster::PROTOCOL_VERSION, id::StoreId, name::Name};
+use domain::{cluster::PROTOCOL_VERSION, id::StoreId, name::Name};
 use proto::v1;
 use raft_store::identity::{self, CertAuthority};
 use tokio::net::TcpStream;
@@ -113,9 +113,6 @@ async fn request_join(
         traceparent: None,
     })
     .map_err(|error| unreachable(&error))?;
-    if far.is_some() {
-        ensure_knows_far(&client).await?;
-    }
     let hosts: Result<_> = setup
         .hosts
         .iter()
@@ -148,21 +145,6 @@ async fn request_join(
             unreachable(&error)
         }
     })
-}
-
-/// Refuses a node of an older release, which would admit a far node as one that votes.
-async fn ensure_knows_far(client: &client::Client) -> Result<(), JoinFailure> {
-    let version = client.call(v1::GetVersionRequest {}, async |channel, request| {
-        v1::clusters_client::ClustersClient::new(channel).get_version(request).await
-    });
-    let version = version.await.map_err(|error| JoinFailure::Unreachable(error.to_string()))?;
-
-    if version.protocol_version < Feature::FarNodes.protocol() {
-        let reason =
-            format!("its version {} has no far nodes; upgrade all nodes first", version.version);
-        return Err(JoinFailure::Refused(reason));
-    }
-    Ok(())
 }
 
 fn write_identity(

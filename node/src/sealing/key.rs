@@ -2,7 +2,7 @@
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
-    Feature, State,
+    State,
     authority::{RotationCommand, Step},
     data_key::{DataKeyCommand, Resealed},
     rejected::Rejected,
@@ -46,8 +46,7 @@ impl Sealer {
     fn reseal(&self, state: &State, version: u32, data_key: &[u8]) -> Result<Resealed, Rejected> {
         let new = derive_aead_key(data_key, SECRET_LABEL);
         let disk_secret = self.disk_secret(state).map_err(locked_error)?;
-        let disk_secret =
-            state.has(Feature::Encryption).then(|| seal(&new, version, &disk_secret, DISK_SECRET));
+        let disk_secret = Some(seal(&new, version, &disk_secret, DISK_SECRET));
         let mut resealed = Resealed { seen: state.revision(), disk_secret, ..Resealed::default() };
         // Secrets under an older key were discarded earlier.
         let old = state.data_key().map(|key| key.version);

@@ -240,7 +240,7 @@ fn client_token_opens_only_unaltered_and_for_its_purpose() {
 fn disk_keys_outlive_rotations_and_open_with_an_older_backup() {
     let (old, new) = (sealer(), sealer());
     let mut empty = State::default();
-    empty.protocol_version = domain::Feature::Encryption.protocol();
+    empty.protocol_version = domain::cluster::PROTOCOL_VERSION;
     let (create, recovery_key) = old.create_key(&empty, 0, false).unwrap();
     let backup = after(&empty, create);
     let rotate =

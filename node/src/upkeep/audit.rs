@@ -4,7 +4,6 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use anyhow::Result;
 use domain::{
-    Feature,
     audit::{AuditCommand, Chain, Head, Mark, Record},
     envelope::Command,
 };
@@ -26,10 +25,8 @@ pub(super) async fn run(node: Arc<Upkeep>) {
     let mut is_checked = false;
     for second in 1..=u64::MAX {
         next_second().await;
-        if node.store.view().state.has(Feature::Audit) {
-            writing.report("write the audit trail", write(&node, second).await);
-            reporting.report("report the audit trail's head", report(&node, &mut is_checked).await);
-        }
+        writing.report("write the audit trail", write(&node, second).await);
+        reporting.report("report the audit trail's head", report(&node, &mut is_checked).await);
     }
 }
 

@@ -7,7 +7,6 @@ use std::{collections::BTreeMap, time::Duration};
 use actors::AlertReceiver;
 use anyhow::{Result, anyhow};
 use domain::{
-    Feature,
     audit::{AuditCommand, Chain, Head, Mark, Record},
     envelope::Command,
 };
@@ -66,12 +65,11 @@ async fn export(
         store.trail().head(chain)
     };
     *sent = view.state.audit_mark(&mark).number.max(*sent);
-    let is_on = view.state.has(Feature::Audit);
     let name = view.state.nodes.get(&store.node()).map(|node| node.name.clone());
     let hostname = name.as_ref().map_or("-", |name| name.as_str());
     drop(view);
 
-    while is_on && *sent < head.number {
+    while *sent < head.number {
         let lines =
             store.read_audit(store.node(), chain, *sent).await.map_err(anyhow::Error::msg)?;
         let lines = &lines[..lines.len().min(BATCH_MAX)];

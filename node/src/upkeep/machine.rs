@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use anyhow::Result;
 use cli::{CheckStatus, Finding};
 use domain::{
-    Feature, State,
+    State,
     envelope::Command,
     maintenance::{MaintenanceCommand, Next, Step, Turn},
 };
@@ -47,7 +47,7 @@ fn own_turn<'a>(node: &Upkeep, state: &'a State) -> Option<(&'a Turn, bool)> {
 async fn follow_maintenance(node: &Upkeep) -> Result<()> {
     let propose = async |command| node.store.propose_as_node(Command::Maintenance(command)).await;
     let (view, has_program) = (node.store.view(), !node.options.programs.program.is_empty());
-    let row = view.state.nodes.get(&node.store.node()).filter(|_| view.state.has(Feature::Upkeep));
+    let row = view.state.nodes.get(&node.store.node());
     if row.is_some_and(|row| row.has_maintenance_program != has_program) {
         propose(MaintenanceCommand::HasProgram(has_program)).await?;
     }

@@ -4,6 +4,7 @@ mod authority;
 mod certificates;
 mod machine;
 mod maintenance;
+mod old_backups;
 mod problems;
 mod shutdown;
 mod theft;

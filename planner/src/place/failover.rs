@@ -7,7 +7,7 @@ use std::{
 };
 
 use domain::{
-    Feature, Revision, State,
+    Revision, State,
     id::VmId,
     name::Name,
     setting::Key,
@@ -81,16 +81,15 @@ impl<'a> ProjectQueue<'a> {
     }
 }
 
-/// Builds a queue of waiting VMs for each project. Before protocol 5 all projects share one.
+/// Builds a queue of waiting VMs for each project.
 fn project_queues<'a>(
     state: &'a State,
     mut waiting: Vec<&'a Arc<Vm>>,
 ) -> BTreeMap<Option<&'a Name>, ProjectQueue<'a>> {
-    let is_fair = state.has(Feature::FairQueues);
     let mut project_queues: BTreeMap<_, ProjectQueue> = BTreeMap::new();
     let mut pending: BTreeSet<VmId> = waiting.iter().map(|vm| vm.id).collect();
     for failover in failovers(state) {
-        let queue = project_queues.entry(failover.project().filter(|_| is_fair)).or_default();
+        let queue = project_queues.entry(failover.project()).or_default();
         queue.last_failover = queue.last_failover.max(failover.accepted_revision);
         if !failover.status.is_final() {
             queue.in_progress += 1;
@@ -99,7 +98,7 @@ fn project_queues<'a>(
     }
     waiting.sort_by_key(|vm| (Reverse(vm.spec.failover_priority), vm.id));
     for vm in waiting {
-        let queue = project_queues.entry(is_fair.then_some(&vm.project)).or_default();
+        let queue = project_queues.entry(Some(&vm.project)).or_default();
         match waits_for_another(state, vm, &pending) {
             true => queue.blocked.push_back(vm),
             false => queue.ready.push_back(vm),

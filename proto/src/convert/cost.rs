@@ -5,7 +5,7 @@ mod list;
 pub use list::{CostQuery, Grouping, costs};
 
 use domain::{
-    Feature, State,
+    State,
     cost::{HostPricePatch, Payer},
     host::{Capacity, Host},
     patch::Patch,
@@ -18,15 +18,15 @@ use crate::v1;
 /// The VM whose share of each host's price is shown as an example.
 const EXAMPLE_VM: Capacity = Capacity { cpu_millicores: 4_000, memory_mib: 16 * 1024, disk_mib: 0 };
 
-/// The budget of a project or a provider, with its use. `None` before protocol 6, when nothing is billed.
+/// The budget of a project or a provider, with its use.
 #[must_use]
-pub fn budget(state: &State, payer: &Payer) -> Option<v1::Budget> {
-    let used = state.has(Feature::Costs).then(|| state.budget_use(payer))?;
+pub fn budget(state: &State, payer: &Payer) -> v1::Budget {
+    let used = state.budget_use(payer);
     let (project, provider) = match payer {
         Payer::Project(name) => (name.to_string(), String::new()),
         Payer::Provider(name) => (String::new(), name.to_string()),
     };
-    Some(v1::Budget {
+    v1::Budget {
         project,
         provider,
         budget_micros: used.budget_micros,
@@ -36,7 +36,7 @@ pub fn budget(state: &State, payer: &Payer) -> Option<v1::Budget> {
         taken_micros: used.taken_micros,
         taken_next_month_micros: used.taken_next_micros,
         currency: state.currency().code.clone(),
-    })
+    }
 }
 
 /// Reads a change of a budget. A request without one keeps the budget.

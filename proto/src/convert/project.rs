@@ -49,7 +49,7 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
         }),
         isolated: project.isolated,
         requires_encryption: project.requires_encryption,
-        budget: cost::budget(state, &Payer::Project(project.name.clone())),
+        budget: Some(cost::budget(state, &Payer::Project(project.name.clone()))),
         cost_label: project.cost_label.as_ref().map(ToString::to_string).unwrap_or_default(),
         description: project.description.clone(),
         nat_spans_hosts: project.nat_spans_hosts,
@@ -98,7 +98,7 @@ pub fn read_device_quota(quota: &v1::DeviceQuota, old: &Counts) -> Result<Counts
     Ok(changes)
 }
 
-/// Reads a project's offers. An offer without the field `regions` keeps those in `old`: older clients drop the field.
+/// Reads a project's offers. An offer without the field `regions` keeps those in `old`.
 ///
 /// # Errors
 /// If a name or a label key is invalid.

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
-    Feature, State,
+    State,
     cost::{Extra, Payer, StoppedBilling},
     host::{Capability, Host},
     id::ProviderId,
@@ -44,7 +44,7 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         prices: prices(provider),
         credentials_at: format_time(provider.credentials_wall_ms),
         currency: state.currency().code.clone(),
-        budget: cost::budget(state, &Payer::Provider(provider.name.clone())),
+        budget: Some(cost::budget(state, &Payer::Provider(provider.name.clone()))),
         tariffs: tariffs(state, provider),
         options: provider.options.clone().into_iter().collect(),
         regions: regions(state, provider.id).into_iter().collect(),
@@ -58,9 +58,8 @@ pub fn regions(state: &State, provider: ProviderId) -> BTreeSet<String> {
     zones.map(|zone| zone.region.clone()).collect()
 }
 
-/// The tariffs of a provider's regions. None are read before protocol 6.
+/// The tariffs of a provider's regions.
 fn tariffs(state: &State, provider: &Provider) -> Vec<v1::Tariff> {
-    let is_read = |row: &&Arc<Region>| row.provider == provider.id && state.has(Feature::Costs);
     let currency = state.currency();
     let tariff = |region: &Arc<Region>| {
         let price = |extra| provider.prices.extra_price(extra, &region.tariff, &currency);
@@ -80,7 +79,7 @@ fn tariffs(state: &State, provider: &Provider) -> Vec<v1::Tariff> {
             doubt: region.doubt.clone().unwrap_or_default(),
         }
     };
-    state.regions.values().filter(is_read).map(tariff).collect()
+    state.regions.values().filter(|region| region.provider == provider.id).map(tariff).collect()
 }
 
 /// Reads the name of something that has a price besides the machine.

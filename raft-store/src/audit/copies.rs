@@ -2,7 +2,7 @@
 //! it by id, so they outlive its removal.
 
 use domain::{
-    Feature, State,
+    State,
     audit::{Chain, Head, Mark},
     id::NodeId,
 };
@@ -44,8 +44,7 @@ impl Store {
         let state = &view.state;
         let is_copied = |chain: Chain| {
             chain.node().is_none()
-                || (state.has(Feature::AuditDetails)
-                    && successors(state, chain).take(COPIES).any(|node| node == self.node()))
+                || successors(state, chain).take(COPIES).any(|node| node == self.node())
         };
         state.audit_heads().filter(|(chain, _)| is_copied(*chain)).collect()
     }
@@ -79,7 +78,7 @@ impl Store {
     /// Whether a member that responds has accesses which its peers have yet to copy.
     pub async fn has_uncopied_accesses(&self, node: NodeId) -> bool {
         let view = self.view();
-        if !view.state.has(Feature::AuditDetails) || view.state.nodes.len() < 2 {
+        if view.state.nodes.len() < 2 {
             return false;
         }
 

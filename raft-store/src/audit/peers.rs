@@ -27,7 +27,7 @@ pub(crate) enum Query {
     After(u64),
     UpTo(u64),
     Search(Box<Filter>),
-    /// The response is one line: the number of missing records up to this head. Older nodes refuse it, and have no copies.
+    /// The response is one line: the number of missing records up to this head.
     Missing(Head),
 }
 

@@ -3,12 +3,11 @@
 
 use std::{
     collections::BTreeSet,
-    num::NonZeroU32,
     sync::{Arc, Weak},
     time::Duration,
 };
 
-use domain::{Feature, id::NodeId};
+use domain::id::NodeId;
 use futures_util::future;
 use tokio::sync::watch;
 
@@ -17,7 +16,6 @@ use crate::{
     ack_tracker::Acks,
     directory::{Directory, Integrity},
     environment::until_next_interval,
-    error::DataDirError,
     transport::wire,
     wal::Record,
 };
@@ -55,47 +53,16 @@ pub(super) async fn run(
 }
 
 impl Core {
-    /// Seals the log, that is, starts seeding its frame checksums with a random number, once the cluster's protocol
-    /// rules out releases that cannot read such frames. The seal is first written to the directory's marker file, which
-    /// those releases then refuse.
-    pub(super) async fn seal(
-        self: Arc<Core>,
-        directory: Weak<Directory>,
-        mut stopped: watch::Receiver<bool>,
-    ) {
-        let mut views = self.views.clone();
-        tokio::select! {
-            raised = views.wait_for(|view| view.state.has(Feature::SealedLog)) => if raised.is_err() { return },
-            _ = stopped.wait_for(|stopped| *stopped) => return,
-        }
-        let Some(directory) = directory.upgrade() else { return };
-        let sealed = self.environment.blocking.run(move || {
-            // All 32 bits of the first field are random.
-            let (random, ..) = uuid::Uuid::new_v4().as_fields();
-            let random = NonZeroU32::new(random);
-            directory.update_marker(|marker| marker.seal = marker.seal.or(random))?;
-            Ok::<_, DataDirError>(directory.marker().seal)
-        });
-        match sealed.await {
-            Ok(Ok(seal)) => seal.into_iter().for_each(|seal| self.log.seal(seal)),
-            Ok(Err(error)) => {
-                tracing::error!(%error, "cannot write the data directory's marker file")
-            }
-            Err(error) => tracing::error!(%error, "cannot write the data directory's marker file"),
-        }
-    }
-
     async fn share_acks(&self, directory: &Weak<Directory>) {
         let tracker = &self.pool.ack_tracker;
-        let (term_as_leader, needs_confirmation) = (self.leading_term(), tracker.is_unconfirmed());
-        let should_share =
-            term_as_leader.is_some() && self.views.borrow().state.has(Feature::Witnesses);
-        if !should_share && !needs_confirmation {
+        let term_as_leader = self.leading_term();
+        let needs_confirmation = tracker.is_unconfirmed();
+        if term_as_leader.is_none() && !needs_confirmation {
             return;
         }
         let sets = self.voter_sets();
         let voters: BTreeSet<NodeId> = sets.iter().flatten().copied().collect();
-        if let Some(term) = term_as_leader.filter(|_| should_share) {
+        if let Some(term) = term_as_leader {
             let own = tracker.position();
             let acks = Record::Remembered(tracker.acks_of(&voters));
             let written = self.log.write_durably(vec![acks]).await;
@@ -139,9 +106,7 @@ impl Core {
         let tracker = &self.pool.ack_tracker;
         tracker.merge(received);
         let acks = tracker.acks_of(&self.voter_sets().into_iter().flatten().collect());
-        if self.views.borrow().state.has(Feature::Witnesses) {
-            self.log.write_deferred(Record::Remembered(acks));
-        }
+        self.log.write_deferred(Record::Remembered(acks));
     }
 
     /// Writes the known acknowledgements to disk, at shutdown.

@@ -51,7 +51,7 @@ async fn unsealed_log_is_read_and_continued_with_a_seal() {
     write(&wal, vec![Record::Entry(entry(0)), Record::Entry(entry(1))]).await;
     drop(wal);
     let file = segments(old.path()).remove(0);
-    // Without a seal the bytes are unchanged, so a downgrade is possible.
+    // The other tests of unsealed logs rely on this writer.
     let written = std::fs::read(&file).unwrap();
     assert!(written.starts_with(PROTOCOL_4_LOG), "{}", written.escape_ascii());
 

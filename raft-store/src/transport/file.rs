@@ -19,7 +19,7 @@ const CHUNK_BYTES: usize = 512 << 10;
 /// Longest wait for the next chunk.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 const RESUME_DELAY: Duration = Duration::from_secs(1);
-/// The header with the first byte to send. The response repeats it; a node of release 0.1.0 ignores it.
+/// The header with the first byte to send. The response repeats it.
 const OFFSET: &str = "novacron-offset";
 
 pub(super) type Chunks = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;

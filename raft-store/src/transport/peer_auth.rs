@@ -78,7 +78,7 @@ impl PeerAuth {
     pub(super) fn checked_caller<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let node = self.caller(request)?;
         let hello = request.metadata().get_bin(HELLO).and_then(|it| it.to_bytes().ok());
-        // Older releases do not send it.
+        // A request to confirm the leadership has none.
         let hello = hello.and_then(|bytes| codec::decode::<PeerHello>(&bytes).ok());
         match hello.map_or(Ok(()), |hello| self.core.pool.ack_tracker.check_peer(node, &hello)) {
             Ok(()) => Ok(node),

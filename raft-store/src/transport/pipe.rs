@@ -7,7 +7,7 @@ use domain::id::NodeId;
 use futures_util::{Stream, stream};
 use proto::peer::Frame;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, WriteHalf};
-use tonic::{Code, Streaming};
+use tonic::Streaming;
 
 use super::{PeerPool, pool::Traffic};
 
@@ -52,9 +52,6 @@ pub(crate) async fn connect(pool: &PeerPool, to: NodeId) -> Result<DuplexStream,
         Ok(Ok(response)) => {
             tokio::spawn(copy_from_peer(response.into_inner(), into));
             Ok(local_end)
-        }
-        Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            Err(format!("node {to} runs an older version that cannot receive guests; upgrade it"))
         }
         Ok(Err(status)) => Err(format!("node {to}: {}", status.message())),
         Err(_) => Err(format!("node {to} did not respond within {TIMEOUT:?}")),

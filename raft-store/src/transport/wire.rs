@@ -187,11 +187,10 @@ pub(crate) struct ProposeRequest {
     pub(crate) request: Option<Request>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
-    /// Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Arc<Origin>>,
     /// The ballot of the only leader that may append it, so that an attempt lost with one leader is not executed by a
-    /// later one. Since protocol 5.
+    /// later one.
     #[serde(rename = "only_by", default, skip_serializing_if = "Option::is_none")]
     pub(crate) pinned_leader: Option<Ballot>,
     #[serde(with = "codec::shared")]

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use domain::Feature;
 use planner::improve::{STEPS, improve};
 use tokio::time::Instant;
 
@@ -35,7 +34,7 @@ impl PeriodicTask for Advice {
         let hour = state.last_wall_ms / INTERVAL_MS;
         let is_requested = state.advice_plan().is_requested()
             && self.retry_at.is_none_or(|retry_at| retry_at <= Instant::now());
-        if !state.has(Feature::Advice) || (hour == self.hour && !is_requested) {
+        if hour == self.hour && !is_requested {
             return;
         }
         self.hour = hour;

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::{
-    Feature, State,
+    State,
     advice::{AdviceCommand, AdviceMode, AdviceSubject},
     envelope::Command,
     host::{Host, HostCommand, PowerCommand},
@@ -35,9 +35,6 @@ impl PeriodicTask for BusyHosts {
 
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
-        if !state.has(Feature::Advice) {
-            return;
-        }
 
         // A round without loads withdraws the proposals, which no round would check again.
         let loads = match state.rebalance_mode() {
@@ -78,7 +75,7 @@ impl BusyHosts {
         let applies = state.rebalance_mode() == AdviceMode::Apply;
         let wake = stuck.iter().filter(|_| applies).find_map(|relief| wake_for(state, relief.host));
         let gets_host = wake.is_some() || state.hosts_changing_power().any(Host::is_waking);
-        if !gets_host && state.has(Feature::Balancing) {
+        if !gets_host {
             reliefs.extend(stuck);
         }
         wake.into_iter().chain(store(state, &reliefs)).collect()

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
-    Feature, State,
+    State,
     id::{HostId, InstanceId, VmId},
     instance::Phase,
 };
@@ -62,7 +62,7 @@ impl PeriodicTask for CloudUsage {
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
         let now_s = state.last_wall_ms / 1_000;
-        if now_s / STEP_S == self.step || !state.has(Feature::Advice) {
+        if now_s / STEP_S == self.step {
             return;
         }
         let mut zones: Vec<Arc<LocalHost>> = context.zones.all();

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use domain::{
-    Feature, State,
+    State,
     advice::{self, AdviceCommand},
     id::{NodeId, VmId},
     limit,
@@ -43,7 +43,7 @@ impl PeriodicTask for Needs {
         if summary_day(now_s) != summary_day(self.begun_s) {
             *self = Needs { begun_s: now_s, ..Needs::default() };
         }
-        if self.is_done || !state.has(Feature::Advice) {
+        if self.is_done {
             return;
         }
         let missing: Vec<NodeId> =

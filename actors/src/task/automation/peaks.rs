@@ -3,9 +3,7 @@
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc, time::Duration};
 
-use domain::{
-    Feature, State, advice::AdviceCommand, cost::Month, envelope::Command, id::NodeId, limit,
-};
+use domain::{State, advice::AdviceCommand, cost::Month, envelope::Command, id::NodeId, limit};
 use raft_store::Store;
 
 use crate::{
@@ -35,9 +33,6 @@ impl PeriodicTask for Peaks {
         let state = context.store.view().state.clone();
         let now_s = state.last_wall_ms / 1_000;
         let (step, day) = (now_s / Step::Minutes10.seconds(), summary_day(now_s));
-        if !state.has(Feature::Advice) {
-            return;
-        }
         self.summary.finished().await;
         if day != self.day && self.summary.is_empty() {
             self.day = day;

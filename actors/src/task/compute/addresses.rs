@@ -3,7 +3,6 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Feature,
     envelope::Command,
     id::HostId,
     instance::{AddressReport, Instance, InstanceCommand, Phase, Role},
@@ -35,10 +34,6 @@ impl PeriodicTask for Addresses {
 
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
-        // Nodes of older releases cannot apply this command, and would stop.
-        if !state.has(Feature::GuestAddresses) {
-            return;
-        }
         let polls_all = self.runs.is_multiple_of(FULL_POLL_EVERY);
         self.runs += 1;
         self.tasks.finished().await;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use domain::{Feature, envelope::Command, id::OperationId, limit, vm::VmCommand};
+use domain::{envelope::Command, id::OperationId, limit, vm::VmCommand};
 use newtype_uuid::GenericUuid;
 
 use crate::{
@@ -23,7 +23,7 @@ impl PeriodicTask for Expiry {
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
         let rows: Vec<_> = {
             let view = store.view();
-            if !view.state.has(Feature::Costs) || !view.state.is_wall_time_confirmed() {
+            if !view.state.is_wall_time_confirmed() {
                 return;
             }
             let vms = view.state.expired_vms().take(limit::BATCH_MAX);

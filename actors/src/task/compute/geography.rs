@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use cloud::geography;
 use domain::{
-    Feature, State,
+    State,
     envelope::Command,
     host::{COUNTRY_LABEL, Host, HostCommand},
     limit,
@@ -36,7 +36,7 @@ impl PeriodicTask for Geography {
             let is_checked = self.checked.as_ref().is_some_and(|(hosts, locations)| {
                 hosts.ptr_eq(&state.hosts) && locations.ptr_eq(&state.locations)
             });
-            if is_checked || !state.has(Feature::PlaceRules) {
+            if is_checked {
                 return;
             }
             let mut commands = missing_countries(state);

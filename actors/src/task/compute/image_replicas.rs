@@ -2,7 +2,7 @@
 
 use std::{io, time::Duration};
 
-use domain::{Feature, envelope::Command, image::ImageCommand};
+use domain::{envelope::Command, image::ImageCommand};
 use raft_store::{Consistency, Store};
 
 use crate::{context::NodeContext, files::ImageFiles, periodic::PeriodicTask};
@@ -38,9 +38,7 @@ impl PeriodicTask for ImageReplicas {
             {
                 tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
             }
-            if state.has(Feature::ImageSizes)
-                && let Some(disk_mib) = files.measure_disk_mib(image)
-            {
+            if let Some(disk_mib) = files.measure_disk_mib(image) {
                 // Each command updates some of the image's VMs. The image gets its size once all are done.
                 let measured = ImageCommand::Measured { image: image.id, disk_mib };
                 if let Err(error) = store.propose_as_node(Command::Image(measured)).await {

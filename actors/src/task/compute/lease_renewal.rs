@@ -1,16 +1,14 @@
 //! Renews the leases of all of this node's hosts and zones in one log entry per second. Passes the renewals to the
 //! hosts' guards, which kill the guests when a lease expires.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use domain::{
-    Feature,
-    envelope::{Command, Outcome},
+    envelope::Command,
     host::{HostCommand, is_extended},
     limit,
 };
 use guard::since_boot;
-use raft_store::{Consistency, Store, View};
 
 use crate::{context::NodeContext, host::host_guard, periodic::PeriodicTask};
 
@@ -30,8 +28,7 @@ impl PeriodicTask for LeaseRenewal {
         {
             // Take the time before proposing: the guards must not count the lease from a later time than the cluster
             // does.
-            let (requested_at, lists_leases) =
-                (since_boot(), store.view().state.has(Feature::RenewalResponses));
+            let requested_at = since_boot();
             let renew = HostCommand::Renew(rows.iter().map(|(_, row)| *row).collect());
             let outcome = match store.propose_as_node(Command::Host(renew)).await {
                 Ok(outcome) => outcome,
@@ -40,7 +37,12 @@ impl PeriodicTask for LeaseRenewal {
                     continue;
                 }
             };
-            let Some(view) = view_after(store, &outcome, lists_leases).await else { continue };
+
+            // The outcome lists the renewed leases, so any view that includes their grants will do. Each fence belongs to
+            // one grant, which alone sets the lease's TTL, and a lease renewed under a fence was held under it when the
+            // renewal was applied. This node's view includes the grants, since it proposed their fences. So the guards
+            // get renewals in time even if this node is slow to apply entries.
+            let view = store.view();
             let renewed = rows.iter().filter(|(_, (host, _))| is_extended(&outcome, *host));
             let guards = renewed.map(|(local, (_, lease))| {
                 let (store, local, view, lease) =
@@ -53,19 +55,4 @@ impl PeriodicTask for LeaseRenewal {
             guards.collect::<tokio::task::JoinSet<()>>().join_all().await;
         }
     }
-}
-
-/// Returns a view from which the guards may be given the renewed leases.
-///
-/// From protocol 5 on, the `outcome` lists the renewed leases, and any view that includes their grants will do. Each
-/// fence belongs to one grant, which alone sets the lease's TTL, and a lease renewed under a fence was held under it
-/// when the renewal was applied. This node's view includes the grants, since it proposed their fences. So the guards
-/// get renewals in time even if this node is slow to apply entries.
-///
-/// Before protocol 5, this node must apply the entry and check that it still holds the leases.
-async fn view_after(store: &Store, outcome: &Outcome, lists_leases: bool) -> Option<Arc<View>> {
-    if lists_leases {
-        return Some(store.view());
-    }
-    store.read(Consistency::AtLeast(outcome.revision)).await.ok()
 }

@@ -6,7 +6,7 @@ mod measure;
 use std::{collections::BTreeMap, io, time::Duration};
 
 use domain::{
-    Feature, Revision,
+    Revision,
     envelope::Command,
     id::HostId,
     limit,
@@ -52,9 +52,6 @@ impl PeriodicTask for Locations {
         let store = &context.store;
         let (locations, hosts) = {
             let view = store.view();
-            if !view.state.has(Feature::PlaceRules) {
-                return;
-            }
             let hosts = context.hosts.iter().filter_map(|host| view.state.hosts.get(&host.id));
             let hosts = hosts.filter(|host| host.node == store.node()).map(|host| host.id);
             (view.state.locations.clone(), hosts.collect::<Vec<_>>())

@@ -7,7 +7,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
-    Feature, Revision, State,
+    Revision, State,
     cost::{Extra, Tariff},
     envelope::Command,
     host::Host,
@@ -68,21 +68,17 @@ impl Doubt {
 struct Basis {
     /// The provider's last update by an admin.
     updated: Revision,
-    /// The cluster's clock. `None` before protocol 6, when tariffs are not recorded.
-    wall_ms: Option<u64>,
+    /// The cluster's clock.
+    wall_ms: u64,
 }
 
 impl Basis {
     fn of(state: &State, provider: &Provider) -> Basis {
-        let wall_ms = state.has(Feature::Costs).then_some(state.last_wall_ms);
-        Basis { updated: provider.updated, wall_ms }
+        Basis { updated: provider.updated, wall_ms: state.last_wall_ms }
     }
 
     fn is_outdated_by(&self, now: &Basis) -> bool {
-        let has_aged = match (self.wall_ms, now.wall_ms) {
-            (Some(then), Some(now)) => then.abs_diff(now) >= INTERVAL_MS,
-            (then, now) => then != now,
-        };
+        let has_aged = self.wall_ms.abs_diff(now.wall_ms) >= INTERVAL_MS;
         has_aged || self.updated != now.updated
     }
 }
@@ -92,7 +88,7 @@ struct Reading {
     /// When the next one is due at the latest.
     next_at: Instant,
     basis: Basis,
-    /// Kept here too, because protocol 5 does not record it, and a recorded failure changes the region's revision.
+    /// Kept here too, because a recorded failure changes the region's revision.
     doubt: Option<Doubt>,
 }
 
@@ -160,7 +156,7 @@ impl Reader<'_> {
         let old = state.regions.get(&(provider, region.clone()));
         let PriceReading { offers, tariff, priced_wall_ms } =
             match with_timeout(market.offers()).await {
-                Ok(reading) => recordable(state, reading),
+                Ok(reading) => recordable(reading),
                 Err(error) => return self.report_failure(old, error).await,
             };
         // Unchanged prices with a newer date are recorded once a day at most, even if the zone moves to another node.
@@ -195,7 +191,7 @@ impl Reader<'_> {
         let (provider, region) = (self.provider.id, self.region.clone());
         tracing::warn!(provider = %self.provider.name, region, %error, "cannot read the region's machine types; retrying");
         // The first reason is kept: a provider words it differently each time.
-        if self.state.has(Feature::OfferFailures) && old.is_none_or(|old| old.failure.is_none()) {
+        if old.is_none_or(|old| old.failure.is_none()) {
             let reason = error.message;
             self.propose(ProviderCommand::OffersFailed { provider, region, reason }).await;
         }
@@ -211,7 +207,7 @@ impl Reader<'_> {
         // Recording it again would cancel a confirmation that is made meanwhile.
         let is_recorded =
             old.is_some_and(|old| old.doubt.as_ref() == Some(&reason) && old.failure.is_none());
-        if is_recorded || !self.state.has(Feature::Costs) {
+        if is_recorded {
             return INTERVAL;
         }
         let command = ProviderCommand::OffersDoubted { provider, region, reason };
@@ -228,15 +224,9 @@ impl Reader<'_> {
     }
 }
 
-/// Sorts a reading, and reduces it to what the state can hold under its protocol.
-fn recordable(state: &State, mut reading: PriceReading) -> PriceReading {
-    if !state.has(Feature::Costs) {
-        reading.tariff = Tariff::default();
-    }
+/// Sorts a reading, and reduces it to what the state can hold.
+fn recordable(mut reading: PriceReading) -> PriceReading {
     let offers = &mut reading.offers;
-    if !state.has(Feature::OfferDisks) {
-        offers.iter_mut().for_each(|offer| offer.disk_mib = 0);
-    }
     // The cheapest are kept if there are more than a region may have.
     offers.sort_unstable_by_key(|offer| (offer.price_micros_per_hour == 0, offer.clone()));
     offers.truncate(limit::OFFERS_MAX);
@@ -249,8 +239,7 @@ const fn is_far(before: u64, now: u64) -> bool {
     now > before.saturating_mul(2) || before > now.saturating_mul(2)
 }
 
-/// Returns why a new tariff needs confirmation, if it does. A price that was 0 may become anything, as all do at the
-/// first reading of protocol 6.
+/// Returns why a new tariff needs confirmation, if it does. A price that was 0 may become anything.
 fn suspicious_tariff(old: &Tariff, new: &Tariff) -> Option<String> {
     Extra::ALL.into_iter().find_map(|extra| {
         let (before, now) = (old.list_price(extra), new.list_price(extra));

@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use domain::{
-    Feature,
-    host::{Host, PowerCommand},
-};
+use domain::host::{Host, PowerCommand};
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
 
@@ -39,7 +36,7 @@ impl PeriodicTask for PowerOff {
             let state = &store.view().state;
             let Some(host) = state.hosts.get(&local.id) else { return };
             let is_ours = host.node == store.node() && host.boot() == Some(local.boot);
-            if !is_ours || !state.has(Feature::SleepingHosts) {
+            if !is_ours {
                 return;
             }
             (host.clone(), host.is_emptying() && state.power_off_refusal(host).is_none())

@@ -7,7 +7,7 @@ use std::{
 };
 
 use domain::{
-    Feature, State,
+    State,
     host::{Host, PowerCommand, Wakeability},
     id::{HostId, NodeId},
     resting::Automation,
@@ -76,9 +76,6 @@ impl PeriodicTask for Wake {
     async fn run(&mut self, context: &NodeContext) {
         let store = &context.store;
         let (view, status) = (store.view(), store.status());
-        if !view.state.has(Feature::SleepingHosts) {
-            return;
-        }
         self.report_wakeability(context, &view.state, &status).await;
 
         let voter = self.host_for_vote(&view.state, &status);

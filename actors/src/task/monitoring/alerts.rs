@@ -7,7 +7,7 @@ use std::{
 };
 
 use domain::{
-    Feature, State,
+    State,
     alert::{Alert, AlertCommand, AlertKey, AlertState, Notification, NotifiedState, VoterHealth},
     envelope::Command,
     id::{NodeId, OperationId},
@@ -116,10 +116,7 @@ impl Alerts {
             return;
         }
 
-        let mut voters = voters(&status);
-        if !state.has(Feature::NeededVoters) {
-            voters.needed.clear();
-        }
+        let voters = voters(&status);
         if state.voters.as_ref() != Some(&voters) {
             let VoterHealth { unreachable, failure_tolerance, needed } = voters;
             propose(store, AlertCommand::Voters { unreachable, failure_tolerance, needed }).await;

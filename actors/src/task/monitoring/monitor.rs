@@ -6,7 +6,7 @@ use std::{
 };
 
 use domain::{
-    Feature, State,
+    State,
     id::{HostId, VmGroupId, VmId},
     instance::Phase,
 };
@@ -18,7 +18,7 @@ use crate::{
     gate::TunnelledGuest,
     monitor::{SeriesSubject, machine_load},
     periodic::PeriodicTask,
-    series::{self, Format, Sample, Step},
+    series::{self, Sample, Step},
 };
 
 #[derive(Default)]
@@ -73,7 +73,6 @@ impl PeriodicTask for Monitor {
         self.runs += 1;
         // Once an hour, but not at startup, when the node's state may still be incomplete.
         let is_sweep_due = self.runs.is_multiple_of(360);
-        *monitor.format.lock() = format(state);
         let allocation_step = at_s / Step::Minutes10.seconds();
         if self.runs > 1 && allocation_step != self.last_allocation_step {
             self.last_allocation_step = allocation_step;
@@ -90,16 +89,6 @@ impl PeriodicTask for Monitor {
         {
             tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
         }
-    }
-}
-
-const fn format(state: &State) -> Format {
-    if state.has(Feature::Balancing) {
-        Format::Waits
-    } else if state.has(Feature::VmGroups) {
-        Format::Peaks
-    } else {
-        Format::Means
     }
 }
 

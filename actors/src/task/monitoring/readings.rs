@@ -6,7 +6,7 @@ use std::{
 };
 
 use domain::{
-    Feature, State,
+    State,
     alert::{AlertCommand, Reading, Signal, Subject},
     envelope::Command,
     host::Host,
@@ -53,9 +53,6 @@ impl PeriodicTask for Readings {
 
         let view = context.store.view();
         let state = &view.state;
-        if !state.has(Feature::UsageSignals) {
-            return;
-        }
         for host in context.hosts.iter().filter_map(|local| state.hosts.get(&local.id)) {
             let Some(readings) = state.readings_to_report(host.id, self.measure(state, host))
             else {

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use disk_agent::script;
 use domain::{
-    Feature, State,
+    State,
     cloud_migration::{BootDisk, CloudCommand, CloudMigration, CloudReport, Step},
     envelope::Command,
     id::{OperationId, VmId},
@@ -175,8 +175,7 @@ async fn prepare(
     };
     let disk = script::read_check(&String::from_utf8_lossy(&output.stdout));
     let result = match disk.filter(|_| output.exit_code == 0 && !output.timed_out) {
-        Some((size_bytes, is_uefi, has_both)) => {
-            let has_both_loaders = has_both && store.view().state.has(Feature::BootLoaders);
+        Some((size_bytes, is_uefi, has_both_loaders)) => {
             CloudReport::Prepared(BootDisk { size_bytes, is_uefi, has_both_loaders })
         }
         None => CloudReport::Failed(format!(

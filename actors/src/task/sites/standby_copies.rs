@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use cloud::PeerError;
 use domain::{
-    Feature, State,
+    State,
     envelope::Command,
     id::VmId,
     remote::{Destination, Right},
@@ -79,13 +79,10 @@ fn due_vms<'a>(
     vms.filter_map(on_host).collect()
 }
 
-/// Under protocol 6 the leader may be of the previous release, which leaves all questions to the VM's node.
+/// Whether a VM has a checkpoint to send. The leader asks the other site about VMs that await their standby.
 fn is_due(state: &State, vm: &Vm) -> bool {
-    let is_due = match state.awaits_standby(vm) {
-        true => !state.has(Feature::Takeovers),
-        false => vm.replication().is_some_and(|it| it.sending.is_some()),
-    };
-    is_due && !vm.deleting
+    let is_sending = vm.replication().is_some_and(|replication| replication.sending.is_some());
+    is_sending && !vm.deleting && !state.awaits_standby(vm)
 }
 
 struct Job {
@@ -148,14 +145,10 @@ impl Job {
     ) -> Result<Step, PeerError> {
         let peer = &self.peers.connect(&*self.clouds, state, to).await?;
         let there = peer.vm(vm.id).await?;
-        match (state.right_to_run(vm, to, there.as_ref()), &there) {
-            (Right::Kept, _) => {}
-            (Right::Lost, Some(there)) if !state.has(Feature::Takeovers) => {
-                remote::yield_to(&self.store, state, vm, to, there.clone()).await;
-                return Ok(Step::Advanced);
-            }
+        match state.right_to_run(vm, to, there.as_ref()) {
+            Right::Kept => {}
             // The leader follows the response to its next plan.
-            (Right::Lost | Right::Returned | Right::Disputed(_), _) => return Ok(Step::Waiting),
+            Right::Lost | Right::Returned | Right::Disputed(_) => return Ok(Step::Waiting),
         }
         let sending =
             vm.replication().and_then(|it| it.sending).filter(|_| !state.awaits_standby(vm));

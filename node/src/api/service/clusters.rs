@@ -178,12 +178,10 @@ impl Api {
 
     /// Returns the names and failures of the receivers of alerts and of the audit trail.
     fn receiver_failures(&self, state: &State) -> Vec<(String, String)> {
-        // Before the nodes report their problems, only this one's are known.
-        let is_reported = state.has(domain::Feature::NodeProblems);
         let receivers = self.receivers.all(state);
-        let own = receivers.iter().chain(self.audit_receivers.iter().filter(|_| !is_reported));
-        let own =
-            own.filter_map(|receiver| Some((receiver.name.to_string(), receiver.last_failure()?)));
+        let own = receivers
+            .iter()
+            .filter_map(|receiver| Some((receiver.name.to_string(), receiver.last_failure()?)));
 
         let reported = state.nodes.values().flat_map(|node| state.problems_of(node));
         let reported = reported.filter(|problem| problem.kind == NodeProblemKind::AuditReceiver);

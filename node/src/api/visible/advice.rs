@@ -1,7 +1,6 @@
 //! Advice and savings, restricted to the VMs of the caller's project.
 
 use domain::{
-    Feature,
     advice::{self, Advice, AdviceId, AdviceStatus},
     name::Name,
 };
@@ -16,7 +15,6 @@ use crate::api::{
 
 impl CallerView {
     pub(in crate::api) fn advice(&self, id: AdviceId) -> Result<&Advice, Refused> {
-        self.state().ensure_protocol(Feature::Advice.protocol())?;
         let row = self.state().advice.get(&id).map(|row| &**row);
         Ok(row.filter(|row| self.sees_row(*row)).ok_or_else(|| advice::not_found(id))?)
     }
@@ -29,7 +27,6 @@ impl CallerView {
 
     /// Resolves the project of a list. `None`: all projects and hosts.
     fn advice_scope(&self, project: &str) -> Result<Option<Name>, Refused> {
-        self.state().ensure_protocol(Feature::Advice.protocol())?;
         match project {
             "" | "-" => Ok(self.caller_project().cloned()),
             name => self.existing_project(name).map(Some),

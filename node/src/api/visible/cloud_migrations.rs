@@ -6,7 +6,6 @@ use actors::DiskAgents;
 use cloud::ImageFilter;
 use disk_agent::script;
 use domain::{
-    Feature,
     cloud_migration::{Place, Role, Target},
     name::Name,
     rejected::{Reason, Rejected},
@@ -79,7 +78,7 @@ impl CallerView {
         vm: &Vm,
         wanted: Target<'_>,
     ) -> Option<bool> {
-        let state = Some(self.state()).filter(|state| state.has(Feature::BootLoaders))?;
+        let state = self.state();
         let estimate = state.estimate(vm, wanted).ok()?;
         let (zone, rental) = (state.hosts.get(&estimate.host)?.zone()?, estimate.rental?);
         let provider = state.providers.get(&zone.provider)?;

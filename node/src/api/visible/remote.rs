@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use actors::ImageFiles;
 use cloud::PeerCluster;
 use domain::{
-    Feature, Fence,
+    Fence,
     id::{HostId, VmId},
     image::Image,
     name::Name,
@@ -174,14 +174,14 @@ impl CallerView {
         self.state().forbids_activation(vm, there)
     }
 
-    /// Adds the image of a rebuild to an offer, unless an older node would stop at it.
+    /// Adds the image of a rebuild to an offer.
     pub(in crate::api) fn with_rebuild(
         &self,
         order: Order,
         image: &str,
     ) -> Result<Order, Rejected> {
         let Order::Offer(mut offer) = order else { return Ok(order) };
-        if !image.is_empty() && self.state().has(Feature::References) {
+        if !image.is_empty() {
             offer.rebuilt_from = Some(convert::name("rebuilt_from", image)?);
         }
         Ok(Order::Offer(offer))

@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use domain::{
-    Feature, State,
+    State,
     cost::{Account, Days, Line, Month, Owner, Payer, Source},
     name::Name,
     rejected::Rejected,
@@ -54,13 +54,12 @@ impl CostQuery {
     /// Reads a request. The caller has resolved its project.
     ///
     /// # Errors
-    /// Before protocol 6, or if the month or the grouping is invalid.
+    /// If the month or the grouping is invalid.
     pub fn read(
         state: &State,
         project: Option<Name>,
         message: &v1::ListCostsRequest,
     ) -> Result<CostQuery, Rejected> {
-        state.ensure_protocol(Feature::Costs.protocol())?;
         let month = read_month(state, &message.month)?;
         let by = match message.by.as_str() {
             "" | "project" => Grouping::Project,
@@ -246,7 +245,7 @@ fn group_rows(state: &State, query: &CostQuery, groups: BTreeMap<Group, Sum>) ->
             total_micros: sum.spent_micros(),
             expected_micros: sum.expected_micros(),
             micros_per_hour: 0,
-            budget: payer.and_then(|payer| budget(state, &payer)),
+            budget: payer.map(|payer| budget(state, &payer)),
             day_micros: by_day(sum.days.spent),
             expected_day_micros: by_day(sum.days.expected),
         }

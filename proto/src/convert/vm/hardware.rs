@@ -1,4 +1,4 @@
-//! Reads the fields of a spec that protocol 7 has added for a guest's hardware.
+//! Reads the fields of a spec that describe a guest's hardware.
 
 use domain::{
     rejected::Rejected,
@@ -13,8 +13,8 @@ use crate::{
 /// Stands for an empty CD drive in a spec.
 pub const EMPTY_DRIVE: &str = "none";
 
-/// Completes a spec without disk limits, a start delay or a hardware version from the one that it replaces or copies. An older client
-/// drops these fields from a spec that it reads and writes back.
+/// Completes a spec without disk limits, a start delay or a hardware version from the one that it replaces or
+/// copies.
 pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
     spec.disk_limits = spec.disk_limits.or(super::disk_limits(old.disk_limits));
     let old_delay =

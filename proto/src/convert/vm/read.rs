@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use domain::{
-    Feature, State,
+    State,
     label::{LabelKey, Labels},
     limit::{PRIORITY_MAX, PUBLISHED_PORTS_MAX},
     name::Name,
@@ -46,7 +46,6 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         problems.add("spec", "is missing");
         return Err(problems.into_rejected());
     };
-    check_protocol(state, &spec)?;
     let image = problems.name("spec.image", &spec.image);
     let mut base = image.map(|image| VmSpec::new(image, spec.vcpus, spec.memory_mib));
     let refusals = base.iter_mut().flat_map(|base| super::hardware::read(&spec, base));
@@ -121,34 +120,6 @@ pub fn read_rebuild(
         }
     };
     Ok((image, user_data))
-}
-
-/// Refuses fields before their protocol is in force, so that a dry run answers like the change itself.
-fn check_protocol(state: &State, spec: &v1::VmSpec) -> Result<(), Rejected> {
-    if spec.disk_limits.is_some_and(|limits| limits != v1::DiskLimits::default()) {
-        return state.ensure_protocol(Feature::RateLimits.protocol());
-    }
-
-    if spec.start_delay_seconds.is_some_and(|seconds| seconds > 0) {
-        return state.ensure_protocol(Feature::StartDelays.protocol());
-    }
-
-    let has_new_rules = |rules: &v1::PlacementRules| {
-        !(rules.countries.is_empty()
-            && rules.attested.is_empty()
-            && rules.latency_ms.is_empty()
-            && rules.prefer_apart_from.is_empty())
-    };
-    let bridges = spec.nics.iter().filter_map(|nic| nic.network.strip_prefix("bridge:"));
-    let mut bridges = bridges.filter_map(|name| BridgeName::new(name).ok());
-    if spec.until.is_empty()
-        && spec.description.is_empty()
-        && !spec.placement.as_ref().is_some_and(has_new_rules)
-        && !bridges.any(|name| name.needs_protocol_6())
-    {
-        return Ok(());
-    }
-    state.ensure_protocol(Feature::Costs.protocol())
 }
 
 fn read_publish(texts: &[String]) -> Result<BTreeSet<Publish>, Rejected> {

@@ -51,7 +51,7 @@ fn tariff_is_held_back_if_a_price_changes_a_lot_or_becomes_free() {
     }
 }
 
-fn basis(updated: u64, wall_ms: Option<u64>) -> Basis {
+fn basis(updated: u64, wall_ms: u64) -> Basis {
     Basis { updated: Revision::new(1, updated), wall_ms }
 }
 
@@ -67,21 +67,20 @@ fn only_a_later_update_confirms_a_doubt_with_the_same_reason() {
         (Some(doubt("tripled", 12)), 13, None),
         (Some(doubt("free", 12)), 13, Some(doubt("tripled", 13))),
     ] {
-        let found = Doubt::about("tripled".to_owned(), old.as_ref(), &basis(updated, None));
+        let found = Doubt::about("tripled".to_owned(), old.as_ref(), &basis(updated, 0));
         assert_eq!(found, expected, "{old:?}, updated at {updated}");
     }
 }
 
 #[test]
-fn reading_is_due_after_an_update_an_upgrade_or_a_day_on_the_clusters_clock() {
+fn reading_is_due_after_an_update_or_a_day_on_the_clusters_clock() {
     const DAY: u64 = INTERVAL_MS;
     for (then, now, is_due) in [
-        (basis(1, None), basis(1, None), false),
-        (basis(1, None), basis(2, None), true),
-        (basis(1, None), basis(1, Some(0)), true),
-        (basis(1, Some(DAY)), basis(1, Some(2 * DAY - 1)), false),
-        (basis(1, Some(DAY)), basis(1, Some(2 * DAY)), true),
-        (basis(1, Some(30 * DAY)), basis(1, Some(DAY)), true),
+        (basis(1, 0), basis(1, 0), false),
+        (basis(1, 0), basis(2, 0), true),
+        (basis(1, DAY), basis(1, 2 * DAY - 1), false),
+        (basis(1, DAY), basis(1, 2 * DAY), true),
+        (basis(1, 30 * DAY), basis(1, DAY), true),
     ] {
         assert_eq!(then.is_outdated_by(&now), is_due, "{then:?} to {now:?}");
     }

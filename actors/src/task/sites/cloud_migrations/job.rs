@@ -140,7 +140,7 @@ impl Job {
 
     async fn attempt(&mut self, state: &State, row: &CloudMigration) -> Attempt {
         let source =
-            self.agents.get(&Role::Source).map(|agent| (agent.disk(state), agent.hello.is_halted));
+            self.agents.get(&Role::Source).map(|agent| (agent.disk(), agent.hello.is_halted));
         match (&row.step, source) {
             // The copy would mix their disks, and both would shut down.
             (step, _) if self.has_two_sources && step.is_before_boot() => Err(CloudReport::Failed(
@@ -188,7 +188,7 @@ impl Job {
             }
         }
         let receiver =
-            self.agents.get(&Role::Target).map(|agent| (agent.hello.session, agent.disk(state)));
+            self.agents.get(&Role::Target).map(|agent| (agent.hello.session, agent.disk()));
         Ok(Outcome::Report(CloudReport::Attached { previous: row.job, job: self.number, receiver }))
     }
 

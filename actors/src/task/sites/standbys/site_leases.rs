@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use cloud::PeerError;
 use domain::{
-    Feature, Fence, State,
+    Fence, State,
     envelope::Command,
     id::{HostId, VmId},
     name::Name,
@@ -25,7 +25,7 @@ use crate::{
 };
 
 const RENEWALS_PER_TTL: u32 = 12;
-/// The delay after a guard has failed to remove deadlines. The guard of an older release always fails.
+/// The delay after a guard has failed to remove deadlines.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
@@ -59,7 +59,7 @@ async fn report(store: Store, project: Name, report: LeaseReport) {
 impl SiteLeases {
     /// Starts the work that is due. It waits for nothing, so that no stalled call delays another renewal.
     pub(super) async fn start(&mut self, context: &NodeContext, peers: &Peers, state: &State) {
-        let Some(clouds) = context.clouds.as_ref().filter(|_| state.has(Feature::Remote)) else {
+        let Some(clouds) = &context.clouds else {
             return;
         };
         self.collect(&context.store, state).await;

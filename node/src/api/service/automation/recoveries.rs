@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use actors::rented_host::{HostSecrets, Purpose};
 use domain::{
-    Feature, State,
+    State,
     envelope::Command,
     id::Digest,
     name::Name,
@@ -67,7 +67,6 @@ fn plan(
     default_image: Option<&Name>,
 ) -> Result<Recovery, Rejected> {
     let state = view.full_state()?;
-    state.ensure_protocol(Feature::Recoveries.protocol())?;
     let options = options.ok_or_else(|| convert::invalid("options", "is required"))?;
 
     let projects = options.projects.iter().map(|project| convert::name("projects", project));

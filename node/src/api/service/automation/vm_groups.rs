@@ -4,7 +4,6 @@ mod loads;
 mod plan;
 
 use domain::{
-    Feature,
     envelope::Command,
     rejected::Rejected,
     vm_group::{ManualCount, Rollout, VmGroupCommand},
@@ -89,8 +88,8 @@ impl VmGroups for Api {
                     etag: etag(message.etag).or(keeps_rollback.then_some(row.etag)),
                     rollout: match (message.replace_vms, message.relabel) {
                         (true, _) => Rollout::Always,
-                        (false, true) if view.has(Feature::Rollouts) => Rollout::IfNeeded,
-                        (false, _) => Rollout::IfChanged,
+                        (false, true) => Rollout::IfNeeded,
+                        (false, false) => Rollout::IfChanged,
                     },
                 }))
             },

@@ -1,7 +1,6 @@
 //! Operations on the whole cluster: maintenance, the rotation of its CA, and its shutdown.
 
 use domain::{
-    Feature,
     authority::RotationCommand,
     credential::Credential,
     envelope::Command,
@@ -37,7 +36,6 @@ impl Upkeep for Api {
     async fn start_maintenance(&self, request: Request<v1::StartMaintenanceRequest>) -> Reply {
         self.change(request, |message, view, operation| {
             let state = view.full_state()?;
-            state.ensure_protocol(Feature::Upkeep.protocol())?;
             let plan = Plan::read(state, &self.store.raft_status(), message.options.as_ref())?;
             if let Some(turn) = plan.show().turns.iter().find(|turn| !turn.message.is_empty()) {
                 return Err(Rejected::new(

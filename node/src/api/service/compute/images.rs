@@ -6,7 +6,6 @@ mod uploads;
 pub(crate) use uploads::ChunkedUploads;
 
 use domain::{
-    Feature,
     envelope::Command,
     id::{Digest, ImageId, NodeId},
     image::{File, ImageCommand, content},
@@ -128,8 +127,7 @@ impl Images for Api {
                 name: name.clone(),
                 project: view.scope(&message.project)?.project().cloned(),
                 files: files.clone(),
-                // Before protocol 5 the size is measured later.
-                disk_mib: if view.protocol_version() >= 5 { disk_mib } else { 0 },
+                disk_mib,
                 origin: without_secrets(&message.origin),
                 holder: holder.map(|node| node.id),
                 os: convert::vm::read_os("os", &message.os)?,
@@ -175,7 +173,7 @@ impl Images for Api {
     async fn delete_image(&self, request: Request<v1::DeleteImageRequest>) -> Reply {
         self.change(request, |message, view, _| {
             let image = view.image_to_delete(&message.project, &message.image)?.id;
-            Ok(Command::Image(if message.retire && view.has(Feature::RetiredImages) {
+            Ok(Command::Image(if message.retire {
                 ImageCommand::Retire { image }
             } else {
                 ImageCommand::Delete { image }

@@ -74,10 +74,7 @@ impl Projects for Api {
             let project = view.full_state()?.projects.get(&name);
             let device_quota = (message.device_quota.as_ref().zip(project))
                 .map(|(quota, old)| convert::project::read_device_quota(quota, &old.device_quota));
-            // Tools also send an empty maximum to a cluster whose protocol has none.
             let disk_limits = message.disk_limits.map(convert::vm::read_disk_limits);
-            let is_known = view.full_state()?.has(domain::Feature::RateLimits);
-            let disk_limits = disk_limits.filter(|limits| is_known || !limits.is_unlimited());
             let old = project.map(|project| &project.offers);
             let offers = message.offers.as_ref().map(|it| convert::project::read_offers(it, old));
             Ok(Command::Project(ProjectCommand::Update {

@@ -9,7 +9,6 @@ mod zone_names;
 
 use cloud::Kind;
 use domain::{
-    Feature,
     envelope::Command,
     id::ProviderId,
     provider::{Provider, ProviderCommand},
@@ -275,13 +274,7 @@ impl Providers for Api {
         }
         let abandon = self.check_deletion(message).await?;
         self.change(request, |message, view, _| {
-            let (state, row) = (view.full_state()?, find_provider(view, &message.provider)?);
-            // Before protocol 6 the state machine does not check for unreleased machines and always abandons them, so
-            // check here.
-            if !state.has(Feature::CheckedProviderDeletion) && !abandon {
-                state.ensure_released(row)?;
-            }
-            let abandon = abandon && state.has(Feature::CheckedProviderDeletion);
+            let row = find_provider(view, &message.provider)?;
             Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
         })
         .await

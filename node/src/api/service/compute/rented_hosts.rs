@@ -2,7 +2,6 @@
 
 use actors::rented_host::{HostSecrets, Purpose};
 use domain::{
-    Feature,
     envelope::Command,
     id::{Digest, OperationId, VmId},
     name::Name,
@@ -60,7 +59,6 @@ impl Api {
         default_image: Option<&Name>,
     ) -> Result<NewRentedHost, Rejected> {
         let state = view.full_state()?;
-        state.ensure_protocol(Feature::RentedHosts.protocol())?;
         let provider = find_provider(view, &message.provider)?;
 
         let named = |field, text: &str, default: Option<Name>| match text {

@@ -113,7 +113,7 @@ impl Snapshots for Api {
             "-" => (view.projects_of(&message.project)?, None),
             one => (Vec::new(), Some(view.vm(&message.project, one)?)),
         };
-        // The keys of one project lack its name, as in older releases, so that their page tokens stay valid.
+        // The keys of one project lack its name.
         let prefix = project.as_ref().map(|name| format!("{name}\0")).unwrap_or_default();
         let rows = |after: Option<&str>| {
             let after = after.map(|key| format!("{prefix}{key}"));
@@ -125,12 +125,8 @@ impl Snapshots for Api {
             })
         };
         let scope = format!("{}/{}", project.as_ref().map_or("-", Name::as_str), message.vm);
-        let (snapshots, next_page_token) = page_of_many(
-            self.cursors()?.as_ref(),
-            message.page,
-            ("novacron.v1.Snapshot", &scope),
-            rows,
-        )?;
+        let (snapshots, next_page_token) =
+            page_of_many(&self.cursors()?, message.page, ("novacron.v1.Snapshot", &scope), rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListSnapshotsResponse { snapshots, next_page_token, revision }))
     }

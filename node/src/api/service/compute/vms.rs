@@ -14,7 +14,7 @@ mod validate;
 use std::time::Duration;
 
 use domain::{
-    Feature, Revision, State,
+    Revision, State,
     disk::disk_wait,
     envelope::Command,
     host::Host,
@@ -350,8 +350,7 @@ impl Vms for Api {
     async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
         self.change(request, |message, view, operation| {
             let vm = view.vm(&message.project, &message.vm)?.id;
-            // Before this feature every deletion removes the disks at once.
-            let now = message.now && view.has(Feature::Backups);
+            let now = message.now;
             Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation, now }))
         })
         .await

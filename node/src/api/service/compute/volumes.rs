@@ -1,6 +1,6 @@
 //! Volumes.
 
-use domain::{Feature, envelope::Command, id::VolumeId, volume::VolumeCommand};
+use domain::{envelope::Command, id::VolumeId, volume::VolumeCommand};
 use newtype_uuid::GenericUuid;
 use proto::{convert, v1, v1::volumes_server::Volumes};
 use tonic::{Request, Response};
@@ -55,7 +55,7 @@ impl Volumes for Api {
             })
         };
         let (volumes, next_page_token) = page_of_many(
-            self.cursors()?.as_ref(),
+            &self.cursors()?,
             message.page,
             ("novacron.v1.Volume", &message.project),
             rows,
@@ -82,7 +82,7 @@ impl Volumes for Api {
         self.change(request, |message, view, _| {
             let volume = view.volume(&message.project, &message.volume)?.id;
             let etag = etag(message.etag);
-            Ok(Command::Volume(if message.now || !view.has(Feature::VolumeUndelete) {
+            Ok(Command::Volume(if message.now {
                 VolumeCommand::Delete { volume, etag }
             } else {
                 VolumeCommand::SoftDelete { volume, etag }

@@ -1,7 +1,6 @@
 //! Credentials of users and service accounts.
 
 use domain::{
-    Feature,
     credential::{CredentialCommand, Emergency},
     envelope::Command,
     id::{CredentialId, Digest},
@@ -52,9 +51,7 @@ impl Credentials for Api {
 
         let is_invitation = message.invite;
         let created = self.change(request, |message, view, _| {
-            if may_replace {
-                view.full_state()?.ensure_protocol(Feature::Thefts.protocol())?;
-            } else if message.replaces_initial {
+            if message.replaces_initial && !may_replace {
                 let rule = "needs the credential of `novacron init`, the role admin, and no project, limit or expiry";
                 return Err(convert::invalid("replaces_initial", rule));
             }

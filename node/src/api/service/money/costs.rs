@@ -1,8 +1,7 @@
 //! Costs: bills, the prices of own hosts, and comparisons of prices.
 
 use domain::{
-    Feature, State, cost::CostCommand, envelope::Command, limit, rejected::Rejected,
-    vm::PlacementRules,
+    State, cost::CostCommand, envelope::Command, limit, rejected::Rejected, vm::PlacementRules,
 };
 use planner::compare::{Query, Quote, compare};
 use proto::{
@@ -94,7 +93,6 @@ pub(crate) async fn run_blocking<T: Send + 'static>(
 }
 
 fn read_query(state: &State, message: &v1::ComparePricesRequest) -> Result<Query, Rejected> {
-    state.ensure_protocol(Feature::Costs.protocol())?;
     for (field, value, max) in [
         ("vcpus", message.vcpus, limit::VCPUS_MAX),
         ("memory_mib", message.memory_mib, limit::MEMORY_MIB_MAX),

@@ -79,7 +79,7 @@ impl Monitoring for Api {
         let period = message.from..message.until;
         let window = Window::from_request(period, message.since_seconds, message.step_seconds)?;
         (message.from, message.until) = (window.from_s, window.to_s);
-        (message.since_seconds, message.step_seconds) = window.for_older_nodes();
+        message.step_seconds = window.step_seconds();
         let local = self.local_samples(SeriesSubject::Vm(id), window).await?;
         // The VM may have run on any host.
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
@@ -98,7 +98,7 @@ impl Monitoring for Api {
         let period = message.from..message.until;
         let window = Window::from_request(period, message.since_seconds, message.step_seconds)?;
         (message.from, message.until) = (window.from_s, window.to_s);
-        (message.since_seconds, message.step_seconds) = window.for_older_nodes();
+        message.step_seconds = window.step_seconds();
         let local = self.local_samples(SeriesSubject::Host(id), window).await?;
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
         let (others, unreachable) = query!(others, get_host_metrics, message);
@@ -125,7 +125,6 @@ impl Monitoring for Api {
         let mut uses = self.local_vm_usage(&view);
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
         let (others, silent) = query!(others, list_vm_use, message);
-        // Nodes of older releases neither filter nor sort.
         uses.extend(others.into_iter().flat_map(|response| response.uses));
         uses.retain(|row| selector.matches_use(&view, row));
         Ok(Response::new(v1::ListUseResponse { uses: ranking.apply(uses), silent }))
@@ -178,11 +177,6 @@ impl Window {
             }
         };
         Ok(Window { step, from_s, to_s })
-    }
-
-    /// Returns `since_seconds` and `step_seconds` that cover the window. Older nodes ignore `from` and `until`.
-    fn for_older_nodes(self) -> (u32, u32) {
-        (saturating_u32((wall_ms() / 1_000).saturating_sub(self.from_s)), self.step_seconds())
     }
 
     fn step_seconds(self) -> u32 {

@@ -35,7 +35,7 @@ impl Replicas for Api {
             rows.map(|row| LazyRow::new(format!("{}\0{}", row.project, row.vm), || row))
         };
         let (replicas, next_page_token) = page_of_many(
-            self.cursors()?.as_ref(),
+            &self.cursors()?,
             message.page,
             ("novacron.v1.Replica", &message.project),
             rows,

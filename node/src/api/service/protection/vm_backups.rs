@@ -63,12 +63,8 @@ impl VmBackups for Api {
             })
         };
         let scope = format!("{}\0{}", message.project, message.vm);
-        let (backups, next_page_token) = page_of_many(
-            self.cursors()?.as_ref(),
-            message.page,
-            ("novacron.v1.Backup", &scope),
-            rows,
-        )?;
+        let (backups, next_page_token) =
+            page_of_many(&self.cursors()?, message.page, ("novacron.v1.Backup", &scope), rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListBackupsResponse { backups, next_page_token, revision }))
     }
@@ -157,7 +153,7 @@ fn read_target(
         (None, false, Some(attach)) => Ok(RestoreTarget::Attach {
             vm: view.vm(&message.project, &attach.vm)?.id,
             disks: convert::backup::read_disks(manifest, &attach.disks)?,
-            writable: attach.prefer_writable && view.has(domain::Feature::WritableAttach),
+            writable: attach.prefer_writable,
         }),
         _ => Err(convert::invalid("new_vm", "give exactly one of new_vm, in_place and attach")),
     }

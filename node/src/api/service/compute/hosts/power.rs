@@ -1,7 +1,7 @@
 //! Requests that let a host sleep and wake it.
 
 use domain::{
-    Feature, State,
+    State,
     envelope::Command,
     host::{Host, HostCommand, PowerCommand},
     id::OperationId,
@@ -16,7 +16,6 @@ pub(super) fn sleep(
     host: &Host,
     operation: OperationId,
 ) -> Result<Command, Rejected> {
-    state.ensure_protocol(Feature::SleepingHosts.protocol())?;
     if !host.is_emptying() && state.sleep_refusal(host).is_none() {
         for (vm, outcome) in plan_drain(state, host.id) {
             if let (Some(vm), DrainOutcome::Stays(reason)) = (state.vms.get(&vm), outcome) {

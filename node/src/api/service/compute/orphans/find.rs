@@ -50,7 +50,6 @@ pub(super) async fn find_all(api: &Api, host: &LocalHost) -> Result<Found, Statu
     let view = api.view(None).await?;
     let state = view.full_state()?;
     let Some(row) = state.hosts.get(&host.id) else { return Ok(Found::default()) };
-    state.ensure_protocol(domain::Feature::Orphans.protocol()).map_err(errors::rejected)?;
     row.require(Capability::ListDisks).map_err(errors::rejected)?;
     // A node does not take the lease of a host whose disks are another cluster's.
     if !row.is_reachable() {

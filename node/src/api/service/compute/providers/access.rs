@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cloud::{Credentials, Kind, Options, Secret};
-use domain::{Feature, State, provider::Provider, rejected::Rejected};
+use domain::{State, provider::Provider, rejected::Rejected};
 use proto::{convert::invalid, v1};
 use tonic::Status;
 
@@ -104,11 +104,6 @@ impl AccessChange {
         };
         credentials.fields.remove(Credentials::PROXY_PASSWORD);
         credentials.fields.extend(password.map(|it| (Credentials::PROXY_PASSWORD.to_owned(), it)));
-        // An older node would ignore these, and rent in another account or network, or not reach the cloud.
-        let new_fields = [Credentials::LOGIN, Credentials::CA_CERTIFICATES];
-        if !options.is_empty() || new_fields.iter().any(|it| !credentials.field(it).is_empty()) {
-            state.ensure_protocol(Feature::ProviderOptions.protocol())?;
-        }
         Ok((credentials, options))
     }
 

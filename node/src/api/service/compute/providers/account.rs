@@ -7,7 +7,6 @@ use std::{
 
 use cloud::{Credentials, ImageFilter, Kind, Machine, Options, State};
 use domain::{
-    Feature,
     id::ClusterId,
     limit,
     rejected::{Reason, Rejected},
@@ -141,8 +140,6 @@ impl Api {
         let Some(filter) = filter else { return Ok(()) };
         let view = self.view(None).await?;
         let (state, row) = (view.full_state()?, find_provider(&view, &message.provider)?);
-        // An older node would take the filter for the name of an image.
-        state.ensure_protocol(Feature::ProviderOptions.protocol()).map_err(errors::rejected)?;
         // The state machine refuses an unknown region.
         if !convert::provider::regions(state, row.id).contains(&message.region) {
             return Ok(());

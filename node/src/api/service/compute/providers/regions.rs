@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use domain::{
-    Feature, State,
+    State,
     provider::{Provider, RegionChange},
     rejected::{Reason, Rejected},
 };
@@ -24,7 +24,6 @@ pub(super) fn wanted(
         return Ok(None);
     }
 
-    state.ensure_protocol(Feature::RegionChanges.protocol())?;
     Ok(Some(named))
 }
 

@@ -1,7 +1,6 @@
 //! One action for many VMs.
 
 use domain::{
-    Feature,
     envelope::Command,
     limit::BATCH_MAX,
     rejected::Rejected,
@@ -29,11 +28,8 @@ impl Api {
         self.change(request, |message, _, operation| {
             let project = newest.project_or_all(&message.project)?;
             let action = match (action, message.now) {
-                (BatchAction::Delete, true) if newest.has(Feature::Backups) => {
-                    BatchAction::DeleteNow
-                }
-                // Before that feature every deletion removes the disks at once.
-                (BatchAction::Delete, true) | (_, false) => action,
+                (BatchAction::Delete, true) => BatchAction::DeleteNow,
+                (_, false) => action,
                 (_, true) => return Err(invalid("now", "applies only to delete; leave it out")),
             };
             let vms = select_vms(&newest, message)?;

@@ -40,5 +40,5 @@ pub(super) fn budgets(state: &State, vm: &Vm) -> Vec<v1::Budget> {
     let providers = providers.cloned().map(Payer::Provider);
     let payers = [Payer::Project(vm.project.clone())].into_iter().chain(providers);
     let payers = payers.filter(|payer| state.budget_of(payer).is_some());
-    payers.filter_map(|payer| convert::cost::budget(state, &payer)).collect()
+    payers.map(|payer| convert::cost::budget(state, &payer)).collect()
 }

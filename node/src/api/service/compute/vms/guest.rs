@@ -84,7 +84,8 @@ fn accessible_instance<'a>(
     if instance.tunnel.is_none()
         && view.ensure_capability(instance, Capability::GuestAccess).is_err()
     {
-        let message = "the VM is rented without a network, or its host's driver or a node has an older version";
+        let message =
+            "the VM is rented without a network, or its host's driver cannot connect to guests";
         return Err(errors::status(Code::FailedPrecondition, message, "NO_GUEST_ACCESS"));
     }
     Ok(instance)

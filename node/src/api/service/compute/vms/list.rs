@@ -25,10 +25,10 @@ impl Api {
         let page = if message.counts {
             // Counting visits every VM, which may take long.
             let counted =
-                tokio::task::spawn_blocking(move || list_vm_page(&view, cursors.as_ref(), message));
+                tokio::task::spawn_blocking(move || list_vm_page(&view, &cursors, message));
             counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
         } else {
-            list_vm_page(&view, cursors.as_ref(), message)
+            list_vm_page(&view, &cursors, message)
         }?;
         // Only the VMs of the page count, not those that its filter has seen.
         call::note(|facts| facts.user_data_of.clear());
@@ -39,7 +39,7 @@ impl Api {
 
 fn list_vm_page(
     view: &CallerView,
-    cursors: Option<&CallerCursors>,
+    cursors: &CallerCursors,
     message: v1::ListVmsRequest,
 ) -> Result<v1::ListVmsResponse, Status> {
     view.check_list(&message.project, message.page.as_ref())?;
@@ -56,7 +56,6 @@ fn list_vm_page(
         })
     };
     let filter = message.page.as_ref().map(|page| page.filter.clone()).unwrap_or_default();
-    // Without a query the scope is trimmed to that of older releases, so that their page tokens stay valid.
     let scope = format!("{} {}", message.project, message.query);
     let (mut vms, next_page_token) =
         page_of_many(cursors, message.page, (MESSAGE, scope.trim_end()), rows)?;

@@ -216,7 +216,7 @@ impl Plan {
         if let VmCommand::Create { project, name, spec, .. } = &command
             && let Some(vm) = self.view.vm_named(project, name).cloned()
         {
-            let patch = update::patch(&self.view, VmSpec::clone(spec), is_exact);
+            let patch = update::patch(VmSpec::clone(spec), is_exact);
             let new = patch.clone().apply(&vm.spec);
             describe_update(row, &vm.spec, &self.view.spec_after_growth(&vm, &new), &new);
 

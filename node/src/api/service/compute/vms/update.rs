@@ -1,7 +1,7 @@
 //! Turns a complete spec into an update.
 
 use domain::{
-    Feature, codec,
+    codec,
     envelope::Command,
     id::Digest,
     rejected::{Reason, Rejected},
@@ -57,13 +57,12 @@ pub(super) fn command(
     }
     Ok(Command::Vm(VmCommand::Update {
         vm: vm.id,
-        patch: Box::new(patch(view, spec, message.exact)),
+        patch: Box::new(patch(spec, message.exact)),
         etag: etag(message.etag),
     }))
 }
 
 /// Builds the patch that replaces a spec. See [`SpecPatch::keep_omitted`] for one that is not `exact`.
-pub(super) fn patch(view: &CallerView, spec: VmSpec, exact: bool) -> SpecPatch {
-    let keep_omitted = !exact && view.has(Feature::Costs);
-    SpecPatch { full_spec: Some(Box::new(spec)), keep_omitted, ..SpecPatch::default() }
+pub(super) fn patch(spec: VmSpec, exact: bool) -> SpecPatch {
+    SpecPatch { full_spec: Some(Box::new(spec)), keep_omitted: !exact, ..SpecPatch::default() }
 }

@@ -154,9 +154,6 @@ impl Api {
 
         match timeout(NODE_TIMEOUT, call).await {
             Ok(Ok(response)) => Ok(Box::pin(response.into_inner())),
-            Ok(Err(status)) if status.code() == Code::Unimplemented => {
-                Err(no_reader("it runs an older version"))
-            }
             // Only an error of the connection has a source.
             Ok(Err(status)) if std::error::Error::source(&status).is_none() => Err(status),
             Ok(Err(_)) | Err(_) => Err(no_reader("it does not respond")),

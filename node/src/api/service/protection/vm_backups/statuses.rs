@@ -25,9 +25,7 @@ pub(super) fn list(
     let rows = |after: Option<&str>| {
         let carried = after.and_then(|key| serde_json::from_str(key.split('\0').nth(3)?).ok());
         counts = carried.unwrap_or_else(|| count(view, projects));
-        // The token of an older release has no counts, and its last row must keep its key.
-        let carries_counts = has_default_order && carried.is_some() == after.is_some();
-        let suffix = if carries_counts { format!("\0{counts:?}") } else { String::new() };
+        let suffix = if has_default_order { format!("\0{counts:?}") } else { String::new() };
         let cursor = after.and_then(|key| key.split_once('\0'));
         let last_state = cursor.and_then(|(state, _)| state.parse().ok()).unwrap_or(0);
         // A state that was empty on the first page may have VMs now.
