@@ -108,10 +108,11 @@ async fn unreleased_machines_are_abandoned_only_on_request() {
         (true, None, false),
         (true, Some(true), true),
         (false, Some(false), false),
-        // Older clients do not send the field.
-        (false, None, true),
+        (false, None, false),
+        (false, Some(true), true),
     ] {
-        let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");
+        let endpoint =
+            format!("cloud-that-keeps-machines-{responds}-{is_deleted}-{}", abandon.is_some());
         let (lab, cloud) = (with_rented_vm(&endpoint).await, Simulated::shared(&endpoint, REGION));
         let client = lab.client();
         // The cloud fails every deletion, so the VM's machine stays.

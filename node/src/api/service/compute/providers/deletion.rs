@@ -24,18 +24,15 @@ impl Api {
         if state.vm_count_at(row.id) > 0 {
             return Ok(false);
         }
-        let remaining = match request.abandon {
-            Some(true) => None,
-            Some(false) | None => self.remaining_machines(state, row).await,
-        };
-        // Older clients do not send `abandon`. For them, abandon if the machines cannot be listed, so that they can
-        // still delete a provider whose account is closed.
-        if request.abandon.unwrap_or(remaining.is_none()) {
+
+        if request.abandon == Some(true) {
             for vm in state.unreleased_vms_at(row.id) {
                 tracing::warn!(provider = %row.name, vm, "asked to abandon the machine of a VM; delete it in the cloud's console");
             }
             return Ok(true);
         }
+
+        let remaining = self.remaining_machines(state, row).await;
         state.ensure_released(row).map_err(errors::rejected)?;
         let Some(remaining) = remaining.filter(|remaining| *remaining > 0) else {
             return Ok(false);
