@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
 use actors::{backup_program::BackupProgram, backup_revision};
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail};
 use backup_job::{Entry, FailureKind, Kind, Location, Output, StoreAccess, StoreSecret, Task};
 use clap::Args;
 use cli::store_secret::SecretOptions;
@@ -32,9 +32,6 @@ pub(super) struct FetchBackup {
     as_of: Option<jiff::Timestamp>,
     #[command(flatten)]
     secret: SecretOptions,
-    /// Whether to refuse a store in which the cluster has gone on twice. Scripts of earlier releases get a warning.
-    #[arg(skip)]
-    is_strict: bool,
 }
 
 /// The backup that was fetched.
@@ -52,7 +49,7 @@ impl FetchBackup {
         backup: Option<String>,
         secret: SecretOptions,
     ) -> FetchBackup {
-        FetchBackup { url, out, backup, list: false, as_of: None, secret, is_strict: true }
+        FetchBackup { url, out, backup, list: false, as_of: None, secret }
     }
 }
 
@@ -126,10 +123,10 @@ async fn fetch(
         .iter()
         .filter(|it| it.name == chosen.name && epoch(it) > epoch(chosen))
         .max_by_key(|it| epoch(it));
-    if let Some(other) = successor.filter(|_| options.backup.is_none()) {
-        let text = fork_message(chosen, other);
-        ensure!(!options.is_strict, text);
-        eprintln!("warning: {text}");
+    if let Some(other) = successor
+        && options.backup.is_none()
+    {
+        bail!(fork_message(chosen, other));
     }
 
     let taken = format_time(chosen.taken_wall_ms);
