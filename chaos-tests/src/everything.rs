@@ -49,9 +49,6 @@ pub struct Everything {
     /// The program of the site `muc`.
     #[arg(long, value_name = "NOVACRON")]
     muc: Option<PathBuf>,
-    /// The sites that must find a way out at the end. A release before protocol 7 does not name its remedies.
-    #[arg(long, value_delimiter = ',', default_values = SITES, value_parser = SITES)]
-    way_out: Vec<String>,
     /// Other stories than those of chaos-tests/src/everything/stories.txt.
     #[arg(long, value_name = "FILE")]
     stories: Option<PathBuf>,
@@ -154,7 +151,7 @@ impl Run<'_> {
         admin.section("silence").await?;
         // The remedies take the user's word that the other site is off.
         hosts::check_executions(self)?;
-        let ways = options.way_out.iter().map(|site| way_out::find(admin.fork(), site, &vms));
+        let ways = SITES.iter().map(|site| way_out::find(admin.fork(), site, &vms));
         try_join_all(ways).await?;
         admin.section("end").await?;
 
