@@ -275,10 +275,6 @@ impl SpecFlags {
         !self.nics.is_empty()
     }
 
-    pub(crate) fn encrypts(&self) -> bool {
-        self.encrypt == Some(true)
-    }
-
     /// Gives a new Windows VM its defaults, unless an option says otherwise.
     pub(crate) fn complete_for_windows(
         &self,

@@ -190,7 +190,8 @@ async fn windows_server_is_imported_with_its_disks_and_mac_address() {
 
     let [configuration, answers] =
         ["100.conf", "answers.xml"].map(|it| path(it).display().to_string());
-    let options = format!("--keep-macs --clock-zone Europe/Berlin --unattend {answers}");
+    let options =
+        format!("--direct=false --keep-macs --clock-zone Europe/Berlin --unattend {answers}");
     bench.check(&format!("vm import {configuration} {options}"), "from=hd disk=1");
     let console = bench.console("db");
     for expected in ["second disk: the data", "mac bc:24:11:00:00:01", "autounattend.xml"] {

@@ -14,21 +14,26 @@ async fn servers_keep_their_disks_mac_addresses_and_vlan() {
         disk[510..512].copy_from_slice(&[0x55, 0xaa]);
         std::fs::write(shell.path(file), disk).unwrap();
     }
-    for (name, mac) in [("db", "bc:24:11:00:00:01"), ("web", "bc:24:11:00:00:02")] {
+    for (name, mac, way) in
+        [("db", "bc:24:11:00:00:01", ""), ("web", "bc:24:11:00:00:02", " --direct=false")]
+    {
         let configuration = format!(
             "name: {name}\nboot: order=scsi0\nscsi0: local:100/root.raw\nscsi1: local:100/logs.raw\n\
              scsi2: local:100/data.raw\nnet0: virtio={mac},bridge=vmbr0,tag=5\n"
         );
         shell.write("100.conf", &configuration);
         shell.check(&[
-            ("vm import 100.conf --dry-run", 0, "a copy as further disk 2"),
-            ("vm import 100.conf --keep-macs --keep-vlans", 0, ""),
+            (&format!("vm import 100.conf --dry-run{way}"), 0, "a copy as further disk 2"),
+            (&format!("vm import 100.conf --keep-macs --keep-vlans{way}"), 0, ""),
         ]);
         let vm: Value =
             serde_json::from_str(&shell.ok(&format!("vm get {name} -o json")).out).unwrap();
         assert_eq!(vm["spec"]["disks"], json!([{"sizeMib": 2}, {"sizeMib": 3}]));
         assert_eq!(vm["spec"]["nics"], json!([{"network": "vmbr0-vlan-5", "mac": mac}]));
     }
+
+    // Only `--direct=false` leaves an image, also without a terminal.
+    shell.check(&[("image get db -p default", 4, ""), ("image get web -p default", 0, "")]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -79,7 +84,12 @@ async fn folder_is_reported_imported_and_repeated() {
     shell.write("estate/104.conf", "name: script\nscsi0: local:vm-104-disk-0,size=1M");
     std::fs::write(shell.path("estate/vm-104-disk-0"), vec![9; 1 << 20]).unwrap();
     shell.check(&[
-        ("vm import estate/104.conf --dry-run --pool none-such", 0, "no host can take the VM now"),
+        ("vm import estate/104.conf --dry-run --pool none-such", 2, "no host can take it"),
+        (
+            "vm import estate/104.conf --dry-run --pool none-such --direct=false",
+            0,
+            "no host can take the VM now",
+        ),
         ("vm import estate/104.conf --dry-run --access none.json", 1, "none.json"),
         ("vm import estate/104.conf --name other", 0, ""),
         ("vm import estate/104.conf --dry-run", 0, "VM other has come from this configuration too"),

@@ -28,7 +28,6 @@ use super::Project;
 use crate::{
     GlobalOptions, Session, change,
     command::compute::vm,
-    confirm::has_terminal,
     exit::Exit,
     output::{Column, Output, at, column, plain},
     spec::{SpecFlags, help},
@@ -61,7 +60,7 @@ pub struct Import {
     #[arg(long = "storage", value_name = "NAME=DIRECTORY", value_parser = files::parse_storage, help_heading = "The original's disks")]
     storages: Vec<(String, PathBuf)>,
     /// Write the data into the VM's own disks, and make no image. If that is interrupted, the same command continues
-    /// it. Default on a terminal, with --encrypt and for a folder.
+    /// it. Default: true. With false, the disks are uploaded as images first.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", conflicts_with_all = ["in_pool", "image"])]
     direct: Option<bool>,
     /// The disk to boot from, as the dry run names it. Default: that of the configuration.
@@ -121,34 +120,23 @@ impl Context {
     async fn of(session: Option<&Session>, import: Import) -> Result<Context> {
         let Some(session) = session else {
             let defaults = v1::VmDefaults { hardware_version: 2, ..Default::default() };
-            return Ok(Context {
-                way: import.way(has_terminal()),
-                import,
-                project: String::new(),
-                defaults,
-            });
+            return Ok(Context { way: import.way(), import, project: String::new(), defaults });
         };
 
-        let way = import.way(has_terminal());
         let project = import.project.clone().resolve(session);
-        Ok(Context {
-            defaults: vm::create::defaults(session, &project).await?,
-            import,
-            way,
-            project,
-        })
+        let defaults = vm::create::defaults(session, &project).await?;
+        Ok(Context { way: import.way(), import, project, defaults })
     }
 }
 
 impl Import {
-    fn way(&self, is_direct_by_default: bool) -> Way {
-        let is_direct = self
-            .direct
-            .unwrap_or(is_direct_by_default || self.spec.encrypts() || self.configuration.is_dir());
-        match (self.in_pool, is_direct && !self.spec.sets_image()) {
-            (true, _) => Way::InPool,
-            (false, true) => Way::Direct,
-            (false, false) => Way::Images,
+    fn way(&self) -> Way {
+        if self.in_pool {
+            Way::InPool
+        } else if self.direct == Some(false) || self.spec.sets_image() {
+            Way::Images
+        } else {
+            Way::Direct
         }
     }
 }

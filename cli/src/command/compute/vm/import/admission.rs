@@ -76,9 +76,9 @@ pub(super) fn refusal(planned: &v1::PlannedVm, way: Way) -> Option<String> {
     let has_no_host = planned.host.is_empty() && !planned.message.is_empty() && way == Way::Direct;
     match planned.action.as_str() {
         "create" if has_no_host => Some(format!("no host can take it: {}", planned.message)),
-        "create" if planned.rental.is_some() && way == Way::Direct => {
-            Some("it cannot be imported into a rented machine".to_owned())
-        }
+        "create" if planned.rental.is_some() && way == Way::Direct => Some(
+            "it cannot be imported into a rented machine directly; add --direct=false".to_owned(),
+        ),
         "create" => None,
         "refused" => Some(planned.message.clone()),
         _ => Some(format!("VM {} exists already", planned.name)),
@@ -124,10 +124,9 @@ pub(super) async fn ensure_admitted(
 async fn ensure_resumable(session: &Session, context: &Context, plan: &Plan) -> Result<()> {
     let left = format!("VM {} is left from an interrupted import", plan.name);
     if context.way != Way::Direct {
-        return Err(Exit::Usage(format!(
-            "{left}; add --direct to go on with it, or delete the VM"
-        ))
-        .into());
+        return Err(
+            Exit::Usage(format!("{left}; go on with a direct import, or delete the VM")).into()
+        );
     }
     if let Some(reason) = refusal_of_restart(session, context, plan).await? {
         return Err(Exit::Usage(format!("{left}, and stays as it is: {}", plain(&reason))).into());

@@ -50,7 +50,7 @@ impl Folder {
         let line = format!("import {line}").replace('@', &format!("{}/", self.0.path().display()));
         let import = Flags::try_parse_from(line.split(' '))?.import;
         let defaults = v1::VmDefaults { hardware_version: 2, ..Default::default() };
-        let context = Context { way: import.way(true), import, project: String::new(), defaults };
+        let context = Context { way: import.way(), import, project: String::new(), defaults };
 
         let plan = Plan::of(
             Configuration::read(&context.import.configuration)??,

@@ -175,7 +175,7 @@ impl Plan {
             self.settings.push(Setting::lost(
                 "--encrypt",
                 "true",
-                "the image with the boot disk is not encrypted; add --direct",
+                "the image with the boot disk is not encrypted; leave out --direct=false",
             ));
         }
         self.problems.extend(
@@ -226,7 +226,9 @@ impl Plan {
                 Err("they are for its old firmware".to_owned())
             }
             _ if opener.context.way == Way::InPool => Err("only a copy brings them".to_owned()),
-            _ if opener.context.way == Way::Images => Err("add --direct".to_owned()),
+            _ if opener.context.way == Way::Images => {
+                Err("only a direct import brings them".to_owned())
+            }
             Err(_) => Err(format!("give their file as {key}=FILE")),
             Ok(file) => opener.read_variables(disk, &file).map_err(|error| format!("{error:#}")),
         };
