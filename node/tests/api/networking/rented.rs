@@ -132,7 +132,8 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
         ("firewall create postgres --to app=db --from app=web --port 5432", 0, ""),
         ("vm migrate safe --to cloud --keep-nic", 1, "its network is private"),
         ("vm migrate twice --to cloud --keep-nic", 1, "with --drop-nic it leaves its networks"),
-        ("vm migrate db --to cloud --dry-run", 0, "VM db leaves network shop"),
+        ("vm migrate safe --to cloud --dry-run", 0, "VM safe leaves network vault"),
+        ("vm migrate db --to cloud --dry-run --drop-nic", 0, "VM db leaves network shop"),
         ("vm migrate db --to cloud --dry-run --keep-nic", 0, "It would keep its NIC"),
     ]);
     let nic = nic_of(&shell, "db");
@@ -143,7 +144,7 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
         assert_eq!(address["vm"], vm);
     };
 
-    shell.ok("vm migrate db --to cloud --keep-nic --check agent");
+    shell.ok("vm migrate db --to cloud --check agent");
     gate_of(&shell, "db").await;
     check_holder("db");
     shell

@@ -304,7 +304,7 @@ async fn send_action(
             call!(session, VmsClient, reboot_vm, reboot).await
         }
         Action::Migrate(flags) => {
-            let cloud = super::cloud::options_for(session, &project, &vm, flags).await;
+            let cloud = super::cloud::options_for(session, &project, &vm, flags).await?;
             let migrate = v1::MigrateVmRequest {
                 mutation,
                 project,

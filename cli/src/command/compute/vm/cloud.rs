@@ -8,7 +8,7 @@ use client::v1::{
 use domain::{cost::format_cents, rental::format_per_hour};
 
 use super::{MigrateFlags, Project};
-use crate::{Session, call, confirm, output::plain, price, unit::format_mib, when};
+use crate::{Session, call, output::plain, price, unit::format_mib, when};
 
 /// The options for a cloud.
 #[derive(Args, Clone, Debug)]
@@ -20,7 +20,7 @@ pub(crate) struct CloudFlags {
     /// Only boot a copy at the target, check it and delete it. The VM keeps running, and the copy has a network too.
     #[arg(long, requires = "check", conflicts_with = "at")]
     pub(super) test: bool,
-    /// Keep the VM's NIC, with its address, firewalls and ports. The default on a terminal, and for a VM with --rent.
+    /// Keep the VM's NIC, with its address, firewalls and ports. The default wherever it can be kept.
     #[arg(long, conflicts_with = "test")]
     keep_nic: bool,
     /// Leave the VM's networks, and get a new address.
@@ -87,23 +87,25 @@ impl MigrateFlags {
     }
 }
 
-/// Returns the options of one VM's migration. On a terminal, a VM that would leave a network keeps its NIC instead.
+/// Returns the options of one VM's migration. Unless a flag decides, the VM keeps its NIC if it can.
 pub(super) async fn options_for(
     session: &Session,
     project: &str,
     name: &str,
     flags: &MigrateFlags,
-) -> Option<v1::CloudOptions> {
+) -> Result<Option<v1::CloudOptions>, client::Error> {
     let options = flags.cloud.options();
-    if !confirm::has_terminal() || flags.cloud.test || flags.cloud.drop_nic {
-        return options;
+    let is_decided = flags.cloud.keep_nic || flags.cloud.drop_nic || flags.cloud.test;
+    if is_decided || flags.target().is_empty() {
+        return Ok(options);
     }
 
-    // The migration itself reports a refusal.
-    let estimate = estimate(session, project, name, flags, options.clone()).await;
-    match estimate.is_ok_and(|estimate| !estimate.networks_left.is_empty()) {
-        true => Some(v1::CloudOptions { keep_nic: Some(true), ..options.unwrap_or_default() }),
-        false => options,
+    let keeping = v1::CloudOptions { keep_nic: Some(true), ..options.clone().unwrap_or_default() };
+    match estimate(session, project, name, flags, Some(keeping.clone())).await {
+        Ok(estimate) if estimate.keeps_nic => Ok(Some(keeping)),
+        // The migration itself reports a refusal, or warns of the networks that the VM leaves.
+        Ok(_) | Err(client::Error::Refused(_)) => Ok(options),
+        Err(error) => Err(error),
     }
 }
 
@@ -127,7 +129,7 @@ pub(super) async fn explain(
     name: &str,
     flags: &MigrateFlags,
 ) -> Result<()> {
-    let cloud = options_for(session, project, name, flags).await;
+    let cloud = options_for(session, project, name, flags).await?;
     let estimate = match estimate(session, project, name, flags, cloud).await {
         Ok(estimate) if !estimate.check_script.is_empty() => estimate,
         // The dry run has passed, so this only adds to its report.
