@@ -20,8 +20,8 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     }
     for file in files {
-        let text = std::fs::read_to_string(&file).map_err(|error| error.to_string());
-        match text.and_then(|text| report::of(&text)) {
+        let bytes = std::fs::read(&file).map_err(|error| error.to_string());
+        match bytes.and_then(|bytes| report::of(&bytes)) {
             Ok(report) => println!("{report}"),
             Err(error) => {
                 eprintln!("{file}: {error}");

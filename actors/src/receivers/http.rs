@@ -81,11 +81,18 @@ impl AlertReceiver {
         let Some((certificate, key)) = &self.client_files else { return Ok(None) };
         let mut pem = String::new();
         for path in [certificate, key] {
-            let text = tokio::fs::read_to_string(path).await;
-            pem += &text.map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+            let bytes = tokio::fs::read(path).await;
+            let bytes =
+                bytes.map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+
+            let (text, _, has_errors) = encoding_rs::UTF_8.decode(&bytes);
+            if has_errors {
+                return Err(format!("{} is not UTF-8 text; save it as UTF-8", path.display()));
+            }
+            pem += &text;
             pem.push('\n');
         }
-        Identity::from_pem(pem.replace('\u{feff}', "").as_bytes()).map(Some).map_err(describe)
+        Identity::from_pem(pem.as_bytes()).map(Some).map_err(describe)
     }
 
     fn client(&self, identity: Option<Identity>) -> Result<reqwest::Client, reqwest::Error> {

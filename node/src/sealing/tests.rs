@@ -168,10 +168,12 @@ fn hash_of_a_secret_differs_between_clusters() {
 /// Golden bytes, made by an independent implementation. Every later release must open them.
 #[test]
 fn golden_sealed_secret_still_opens() {
-    let by_recovery = hex(
+    let by_recovery = hex::decode(
         "010101010101010101010101e861641e6f88906f82b54aa60fddbbd60a30e70c346fa9edb43799d518986d9d0158081dadcce958142647f2e987ad86",
-    );
-    let bytes = hex("0202020202020202020202029a552e81373aadb873da6a09492fb3d6479bc61c08f07e");
+    ).unwrap();
+    let bytes =
+        hex::decode("0202020202020202020202029a552e81373aadb873da6a09492fb3d6479bc61c08f07e")
+            .unwrap();
     let (version, by_authority, revision) = (3, Vec::new(), Revision::ZERO);
     let row = DataKey {
         version,
@@ -187,11 +189,6 @@ fn golden_sealed_secret_still_opens() {
     let unlock = sealer.unlock(&state, "ncr.BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc");
     let state = after(&state, unlock.unwrap());
     assert_eq!(sealer.open(&state, &Sealed { key: version, bytes }, "a").unwrap(), TEXT);
-}
-
-fn hex(text: &str) -> Vec<u8> {
-    let pairs = text.as_bytes().chunks(2).map(|pair| std::str::from_utf8(pair).unwrap());
-    pairs.map(|pair| u8::from_str_radix(pair, 16).unwrap()).collect()
 }
 
 #[test]

@@ -21,10 +21,6 @@ pub(super) enum Progress {
     Rebooted,
 }
 
-fn quote(word: &str) -> String {
-    format!("'{}'", word.replace('\'', r"'\''"))
-}
-
 impl Attempt {
     pub(super) fn new(data: &Path, name: &str) -> Result<Attempt> {
         Ok(Attempt(std::path::absolute(data)?.join("maintenance").join(name)))
@@ -94,8 +90,10 @@ impl Attempt {
         if program.is_empty() {
             return Ok(());
         }
-        let line = program.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" ");
-        let directory = quote(&self.0.to_string_lossy());
+
+        let line = shlex::try_join(program.iter().map(String::as_str))?;
+        let directory = self.0.to_string_lossy();
+        let directory = shlex::try_quote(&directory)?;
         let text = format!(
             "trap : TERM\ncd {directory} || exit\n{line} >output 2>&1\necho $? >exit.tmp && mv exit.tmp exit\n"
         );

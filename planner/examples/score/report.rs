@@ -33,9 +33,14 @@ enum Kind {
 }
 
 /// Returns the scores for the lines of a file, or the first line that is invalid.
-pub fn of(text: &str) -> Result<String, String> {
+pub fn of(bytes: &[u8]) -> Result<String, String> {
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(bytes);
+    if has_errors {
+        return Err("the file is not UTF-8 text; save it as UTF-8".to_owned());
+    }
+
     let (mut all, mut packings, mut plans) = (Vec::new(), Vec::new(), Vec::new());
-    let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
+    let lines = (1..).zip(text.lines());
     for (number, line) in lines.filter(|(_, line)| !line.trim().is_empty()) {
         let read = parse::<Value>(line).and_then(|case| {
             if case["hosts"].is_array() {

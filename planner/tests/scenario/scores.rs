@@ -32,7 +32,7 @@ fn scores_match_known_results() {
         (r#"{"kind":"vm","mean":[1],"peak":[1]}"#, "it has nothing to score"),
         (&hosts.replace("\"bound\":1", "\"on\":[3]"), "`on` names a host that does not exist"),
     ] {
-        let (Ok(printed) | Err(printed)) = report::of(input);
+        let (Ok(printed) | Err(printed)) = report::of(input.as_bytes());
         assert!(printed.contains(expected), "{expected} is not in:\n{printed}");
     }
 }
