@@ -202,10 +202,10 @@ impl State {
             return Ok(());
         };
         let node = self.nodes.get(&other.node).map_or("a removed node", |node| node.name.as_str());
-        let remedy = match self.has(Feature::VanishedHosts) && !self.nodes.contains_key(&other.node)
-        {
-            true => format!("confirm that first: novacron host confirm-dead {name}"),
-            false => format!("remove it first: novacron host remove {name}"),
+        let remedy = if self.nodes.contains_key(&other.node) {
+            format!("remove it first: novacron host remove {name}")
+        } else {
+            format!("confirm that first: novacron host confirm-dead {name}")
         };
         let message = format!(
             "a host named {name} exists already, driven by {node}; choose another name in [[host]], or, when that \

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use self::country::unknown_country;
 use crate::{
-    Draft, Feature, Revision, State, limit,
+    Draft, Revision, State, limit,
     name::Name,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
@@ -157,9 +157,7 @@ impl State {
             return Ok(code.to_owned());
         }
         let name = text.to_ascii_lowercase();
-        // Before protocol 6 the first territories pass, so that the refusal asks for an upgrade.
-        let is_due = !self.has(Feature::PlaceRules) && FIRST.iter().any(|(it, _)| *it == name);
-        if is_due || self.territory(&name).is_some() {
+        if self.territory(&name).is_some() {
             return Ok(name);
         }
         let remedy =

@@ -222,24 +222,17 @@ impl Act {
         }
     }
 
-    /// The feature from which on a condition blocks it, if it has not always done so.
+    /// The feature from which on a condition blocks it. A condition needs none if it has always blocked the act, or if no
+    /// VM could be in it before.
     fn since(self, condition: Condition) -> Option<Feature> {
         const LATER: &[(Act, Condition, Feature)] = &[
             (Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes),
-            (Act::Migrate, Condition::Devices, Feature::AnyGuest),
-            (Act::CloudMigrate, Condition::Devices, Feature::AnyGuest),
             (Act::Restore, Condition::UnknownUser, Feature::Orphans),
             (Act::Migrate, Condition::UnknownUser, Feature::Orphans),
             (Act::RemoteMigrate, Condition::UnknownUser, Feature::Orphans),
             (Act::CloudMigrate, Condition::UnknownUser, Feature::Orphans),
         ];
-        if condition == Condition::HostMachine {
-            return Some(Feature::RentedHosts);
-        }
-        if matches!(condition, Condition::Suspended | Condition::PlainMemory) {
-            return Some(Feature::SavedMemory);
-        }
-        LATER.iter().find(|it| (it.0, it.1) == (self, condition)).map(|it| it.2)
+        LATER.iter().find(|row| (row.0, row.1) == (self, condition)).map(|row| row.2)
     }
 
     /// The alternative for a member of a VM group.
@@ -268,9 +261,8 @@ impl Condition {
             Condition::Rehearsal => standby::ensure_connected(vm),
             Condition::Busy => {
                 restore::ensure_not_stuck(vm)?;
-                let operation = vm.operation.filter(|_| state.has(Feature::Conditions));
                 operation::ensure_none(vm).map_err(|refusal| Rejected {
-                    operation,
+                    operation: vm.operation,
                     is_background: state.is_taking_automatic_snapshot(vm),
                     ..refusal
                 })

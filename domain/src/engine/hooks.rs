@@ -97,7 +97,7 @@ pub(crate) fn failover_hold(state: &State, vm: &Vm) -> Option<&'static str> {
 
 /// Returns how a feature can bring a lost VM back with its data, as the end of a sentence.
 pub(crate) fn remedy_for_loss(state: &State, vm: &Vm) -> Option<&'static str> {
-    let has_backup = state.has(Feature::Recoveries) && state.backups_of(vm.id).next().is_some();
+    let has_backup = state.backups_of(vm.id).next().is_some();
     has_backup.then_some("restore the VM from its last backup: novacron recovery start STORE")
 }
 

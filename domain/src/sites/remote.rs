@@ -44,7 +44,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     cloud_migration::{self, Role},
     disk::Layer,
     id::{Digest, OperationId, ProviderId, VmId, VolumeId},
@@ -281,7 +281,7 @@ impl State {
     /// like one that has crashed, so its restart waits until an admin has confirmed that provider.
     #[must_use]
     pub fn possible_owner(&self, vm: &Vm) -> Option<&Arc<Provider>> {
-        if vm.restarts.not_before_ms == 0 || vm.spec.rent.is_some() || !self.has(Feature::Remote) {
+        if vm.restarts.not_before_ms == 0 || vm.spec.rent.is_some() {
             return None;
         }
         let is_held = |it: &&Arc<Provider>| it.kind.as_str() == CLUSTER_KIND && it.is_on_hold(self);

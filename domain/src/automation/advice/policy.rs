@@ -183,7 +183,6 @@ impl State {
     #[must_use]
     pub fn rebalance_mode(&self) -> AdviceMode {
         match self.setting(Key::Rebalance) {
-            _ if !self.has(Feature::Advice) => AdviceMode::Off,
             0 => AdviceMode::Off,
             1 => AdviceMode::Advise,
             _ => AdviceMode::Apply,

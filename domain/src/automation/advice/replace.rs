@@ -16,7 +16,7 @@ use super::{
     run::{CHANGED_BY_USER, Progress, Runner},
 };
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     host::Host,
     id::{InstanceId, VmId},
     instance::{self, Instance, Phase, PlacementProposal, RemovalProof, Role},
@@ -163,8 +163,7 @@ impl State {
                 self.running_advice_about(AdviceSubject::Vm(instance.vm)).and_then(|it| it.run);
             return run.is_some_and(|run| run.step == AdviceStep::Replace(instance.id));
         }
-        self.has(Feature::Advice)
-            && (secondary.rental.is_some() || instance.rental.is_some())
+        (secondary.rental.is_some() || instance.rental.is_some())
             && secondary.phase == Phase::Failed
             && !instance.phase.is_in_memory()
             && self.may_write_elsewhere(instance.vm)

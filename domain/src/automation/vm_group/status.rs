@@ -1,7 +1,7 @@
 //! A group's counts, and the reason why it is short. Both are derived from its members.
 
 use super::{Health, Membership, VmGroup, health::grace_ms, member::Member, step};
-use crate::{Feature, State, network, vm::Vm};
+use crate::{State, network, vm::Vm};
 
 /// The number of a group's members in each condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -109,7 +109,7 @@ impl State {
             }
             0 => {
                 let count = self.hourly_minimum(group);
-                return (count > 0 && self.has(Feature::HeldMoney)).then(|| {
+                return (count > 0).then(|| {
                     format!(
                         "the budget covers {count} VMs of the minimum only by the hour, so they can be deleted; raise the \
                          budget, or lower min"

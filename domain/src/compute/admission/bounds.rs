@@ -72,14 +72,14 @@ pub(super) fn check_limits_and_conflicts(
             "has an effect only with near or apart_from; add one of them, or remove domain";
         violations.push(Violation::new("spec.placement.domain", message));
     }
-    if let Some(message) = failover_conflict(state, spec, is_replicated) {
+    if let Some(message) = failover_conflict(spec, is_replicated) {
         violations.push(Violation::new("spec.failover", message));
     }
     check_rental_policy(state, spec, violations);
     check_characters(state, spec, violations);
 }
 
-fn failover_conflict(state: &State, spec: &VmSpec, is_replicated: bool) -> Option<&'static str> {
+fn failover_conflict(spec: &VmSpec, is_replicated: bool) -> Option<&'static str> {
     match (spec.failover, &spec.host, &spec.pool) {
         (Failover::Stay, ..) => None,
         (Failover::Rebuild | Failover::Restart, Some(_), _) => {
@@ -89,11 +89,8 @@ fn failover_conflict(state: &State, spec: &VmSpec, is_replicated: bool) -> Optio
             Some("disks in a pool are not recreated from the image; use restart or stay")
         }
         (Failover::Restart, None, None) if is_replicated => None,
-        (Failover::Restart, None, None) if state.has(crate::Feature::Replicas) => Some(
-            "disks outside a pool are lost with their host; set spec.pool, let a replica policy select the VM, or use rebuild or stay",
-        ),
         (Failover::Restart, None, None) => Some(
-            "disks outside a pool are lost with their host; set spec.pool, or use rebuild or stay",
+            "disks outside a pool are lost with their host; set spec.pool, let a replica policy select the VM, or use rebuild or stay",
         ),
         (Failover::Rebuild, None, None) | (Failover::Restart, None, Some(_)) => None,
     }

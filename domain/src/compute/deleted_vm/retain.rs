@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{DeletedVm, Stage, purge::purge};
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     disk::{Copies, DiskOwner},
     host::{Capability, Evidence, Host},
     id::{HostId, VmId},
@@ -28,7 +28,7 @@ pub struct Retention {
 
 /// Returns the retention for a VM whose deletion begins now. `None`: its files are removed at once.
 pub(crate) fn retention_for(state: &State, vm: &Vm) -> Option<Retention> {
-    let instance = state.instance_of(vm.id).filter(|_| state.has(Feature::Backups))?;
+    let instance = state.instance_of(vm.id)?;
     let host = state.hosts.get(&instance.host).filter(|host| can_retain(host, vm))?;
     let is_canary = state.canaries.get(&host.id).is_some_and(|canary| canary.vm == Some(vm.id));
     // During a pivot, only the files record which copy of each disk is current.

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Host, HostCommand};
 use crate::{
-    Feature, State,
     rejected::{Reason, Rejected},
     variants::variants,
 };
@@ -148,32 +147,22 @@ impl Host {
         }
     }
 
-    /// Returns the reports that bring this row in line with a driver that lacks `missing`, as far as the protocol in
-    /// force allows.
+    /// Returns the reports that bring this row in line with a driver that lacks `missing`.
     #[must_use]
-    pub fn capability_reports(
-        &self,
-        state: &State,
-        missing: &BTreeSet<Capability>,
-    ) -> Vec<HostCommand> {
-        let (host, fence) = (self.id, self.fence);
-        let lacks: BTreeSet<_> = missing.iter().copied().filter(|it| !it.is_opt_in()).collect();
-        let has = Capability::ALL.into_iter().filter(|it| it.is_opt_in() && !missing.contains(it));
-        let is_known = |it: &Capability| {
-            (*it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes))
-                && (*it != Capability::Encryption || state.has(Feature::Encryption))
-                && (*it != Capability::Hardware || state.has(Feature::AnyGuest))
-                && (*it != Capability::ListDisks || state.has(Feature::Orphans))
-                && (*it != Capability::RateLimits || state.has(Feature::RateLimits))
-                && (*it != Capability::Hotplug || state.has(Feature::Hotplug))
-                && (*it != Capability::SavedMemory || state.has(Feature::SavedMemory))
-        };
-        let has: BTreeSet<_> = has.filter(is_known).collect();
+    pub fn capability_reports(&self, missing: &BTreeSet<Capability>) -> Vec<HostCommand> {
+        let host = self.id;
+        let fence = self.fence;
         let mut reports = Vec::new();
+
+        let lacks: BTreeSet<_> =
+            missing.iter().copied().filter(|capability| !capability.is_opt_in()).collect();
         if lacks != self.lacks {
             reports.push(HostCommand::Capabilities { host, fence, lacks });
         }
-        if has != self.opt_ins && state.has(Feature::Backups) {
+
+        let opt_ins = Capability::ALL.into_iter().filter(|capability| capability.is_opt_in());
+        let has: BTreeSet<_> = opt_ins.filter(|capability| !missing.contains(capability)).collect();
+        if has != self.opt_ins {
             reports.push(HostCommand::OptIns { host, fence, has });
         }
         reports

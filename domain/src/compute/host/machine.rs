@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Capacity, DiskUsage, Evidence, Fencing, Grant, Host, HostCommand, Kind, Power};
 use crate::{
-    Feature, State,
+    State,
     device::Stock,
     id::{BootId, PoolId},
     limit,
@@ -144,16 +144,12 @@ impl Host {
         self.machine()?.bridges.as_ref()
     }
 
-    /// Returns the report that brings this row in line with the bridges that its driver has `found`, if the protocol in
-    /// force has one. More than the limit count as unknown, so that none of them excludes the host.
+    /// Returns the report that brings this row in line with the bridges that its driver has `found`. More than the limit
+    /// count as unknown, so that none of them excludes the host.
     #[must_use]
-    pub fn bridge_report(
-        &self,
-        state: &State,
-        found: Option<BTreeSet<BridgeName>>,
-    ) -> Option<HostCommand> {
+    pub fn bridge_report(&self, found: Option<BTreeSet<BridgeName>>) -> Option<HostCommand> {
         let bridges = found.filter(|found| found.len() <= limit::HOST_BRIDGES_MAX);
-        let is_due = state.has(Feature::Bridges) && self.machine()?.bridges != bridges;
+        let is_due = self.machine()?.bridges != bridges;
         is_due.then_some(HostCommand::Bridges { host: self.id, fence: self.fence, bridges })
     }
 
@@ -164,21 +160,15 @@ impl Host {
         self.machine().map_or(&UNKNOWN, |machine| &machine.cpus)
     }
 
-    /// Returns the report that brings this row in line with the CPUs that its driver has `found`, as far as the protocol
-    /// in force allows. More features than the limit count as unknown.
+    /// Returns the report that brings this row in line with the CPUs that its driver has found. More features than the
+    /// limit count as unknown.
     #[must_use]
-    pub fn cpu_report(&self, state: &State, found: Cpus) -> Option<HostCommand> {
-        let loses_writes = found.loses_writes && state.has(Feature::LostWrites);
-        let found = Cpus { loses_writes, ..found };
+    pub fn cpu_report(&self, mut cpus: Cpus) -> Option<HostCommand> {
+        if cpus.features.len() > limit::HOST_CPU_FEATURES_MAX {
+            cpus.features.clear();
+        }
 
-        let cpus = if !state.has(Feature::KvmGuests) {
-            Cpus { own: found.own, models: found.models, ..Cpus::UNKNOWN }
-        } else if found.features.len() > limit::HOST_CPU_FEATURES_MAX {
-            Cpus { features: BTreeSet::new(), ..found }
-        } else {
-            found
-        };
-        let (host, fence) = (self.id, self.fence);
-        (cpus != *self.cpus()).then_some(HostCommand::Cpus { host, fence, cpus })
+        let is_due = cpus != *self.cpus();
+        is_due.then_some(HostCommand::Cpus { host: self.id, fence: self.fence, cpus })
     }
 }

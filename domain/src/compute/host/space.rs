@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Host;
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::PoolId,
     limit,
     pool::PoolState,
@@ -120,9 +120,7 @@ impl State {
             .into_iter()
             .filter(|(pool, usage)| usage.differs_enough(self.pool_usage(*pool)));
         let is_news = |(pool, state): &(PoolId, PoolState)| {
-            self.has(Feature::PoolStates)
-                && host.pools().values().any(|id| id == pool)
-                && *state != host.pool_state(*pool)
+            host.pools().values().any(|id| id == pool) && *state != host.pool_state(*pool)
         };
         DiskUsage {
             states: observed.states.into_iter().filter(is_news).collect(),

@@ -2,7 +2,7 @@
 
 use super::{FileKind, Image, ImageCommand, retirement, size};
 use crate::{
-    Draft, Feature,
+    Draft,
     id::{ImageId, NodeId},
     limit,
     principal::Principal,
@@ -115,7 +115,7 @@ fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let state = draft.state();
     let image = state.images.get(&id).ok_or_else(|| Rejected::not_found(Image::KIND, id))?;
     let refuse = |mut message: String| {
-        if state.has(Feature::RetiredImages) && !image.retired {
+        if !image.retired {
             message.push_str(". `novacron image retire` deletes it once nothing needs it");
         }
         Err(Rejected::new(Reason::ImageInUse, message))

@@ -115,9 +115,7 @@ impl State {
                 return self.poll();
             }
             // The migration may have ended differently in the lost part of the log, with the only disks here.
-            Role::Retiring
-                if instance.inherited && vm.pool.is_none() && self.has(Feature::Backups) =>
-            {
+            Role::Retiring if instance.inherited && vm.pool.is_none() => {
                 return Action::ReleaseKeepingDisks;
             }
             Role::Retiring => return Action::Release,
@@ -149,9 +147,7 @@ impl State {
             return Action::Kill;
         }
         let next = self.next_for_active(instance, vm);
-        let releases_volume = instance.phase == Phase::Failed
-            && self.has(Feature::DetachFromFailed)
-            && self.is_detaching(vm.id);
+        let releases_volume = instance.phase == Phase::Failed && self.is_detaching(vm.id);
         let should_reconfigure = next == Action::Idle
             && has_pending_changes
             && (instance.phase.has_disks() || releases_volume);

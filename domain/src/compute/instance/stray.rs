@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{EndReason, Instance, ObservedState, Phase, RemovalProof};
 use crate::{
-    Draft, Feature, Fence, State,
+    Draft, Fence, State,
     deleted_vm::Stage,
     host::{Capability, Capacity},
     id::{HostId, InstanceId, NodeId, VmId},
@@ -91,8 +91,7 @@ impl State {
         let placed = self.instance_of(vm).filter(|instance| instance.phase.is_in_memory());
         let machine = placed.and_then(|instance| self.hosts.get(&instance.host)?.machine());
 
-        self.has(Feature::Orphans)
-            && is_pooled
+        is_pooled
             && fence.epoch() < self.epoch
             && machine.is_some_and(|machine| fence > machine.comparison.known_until)
     }
@@ -111,10 +110,7 @@ impl State {
         let is_vm_live = self.vms.get(&instance.vm).is_some_and(|vm| !vm.deleting);
         let is_rented = self.hosts.get(&instance.host).is_some_and(|host| host.zone().is_some());
         let is_migrating = self.secondary_of(instance.vm).is_some();
-        if !(self.has(Feature::Strays) && instance.inherited && is_vm_live)
-            || is_rented
-            || is_migrating
-        {
+        if !instance.inherited || !is_vm_live || is_rented || is_migrating {
             return false;
         }
         let is_known = self.is_state_known(instance);

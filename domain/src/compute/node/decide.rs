@@ -136,9 +136,7 @@ fn clock_skew_ms(wall_ms: u64, leader_wall_ms: u64) -> i64 {
 
 /// Refuses to take the vote from a node that the quorum needs.
 pub(super) fn ensure_quorum_without(state: &State, node: &Node) -> Result<(), Rejected> {
-    if state.has(Feature::NeededVoters)
-        && state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&node.id))
-    {
+    if state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&node.id)) {
         let message = format!(
             "other voters are unreachable, and without node {} the cluster would lose its quorum; bring them back or \
              remove them first",
@@ -166,16 +164,12 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
         hosts.filter(|host| !(ignores_dead && host.fencing_evidence() == Some(Evidence::Person)));
     let instances: usize = hosts.map(|host| state.instances_on(host.id).count()).sum();
     if instances > 0 {
-        let mut message = format!(
-            "node {} controls hosts that have {instances} VMs; delete these VMs or migrate them away first",
+        let message = format!(
+            "node {} controls hosts that have {instances} VMs; delete these VMs or migrate them away first. If the \
+             machine is stolen or gone for good, run `novacron host confirm-dead` for its hosts instead, which deletes \
+             no VM",
             node.name
         );
-        if ignores_dead {
-            message.push_str(
-                ". If the machine is stolen or gone for good, run `novacron host confirm-dead` for its hosts \
-                 instead, which deletes no VM",
-            );
-        }
         return Err(Rejected::new(Reason::HostInUse, message));
     }
     draft.delete::<Node>(id);

@@ -2,7 +2,7 @@
 
 use super::Snapshot;
 use crate::{
-    Feature, State,
+    State,
     disk::Layer,
     id::{VmId, VolumeId},
     name::Name,
@@ -58,10 +58,7 @@ impl State {
     /// The volumes that a snapshot or its VM has, sorted by name, with what a rollback would do with each.
     #[must_use]
     pub fn coverage(&self, snapshot: &Snapshot) -> Vec<(Name, RollbackCoverage)> {
-        let kept = match self.has(Feature::SnapshotVolumes) {
-            true => snapshot.volumes.clone(),
-            false => self.volumes_attached_before(snapshot.vm, snapshot.layer),
-        };
+        let kept = &snapshot.volumes;
         let current = self.volumes_not_detaching(snapshot.vm);
 
         // A volume may have been renamed since the snapshot.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HostNumber, LinkHealth, Prefix, Protocol, PublicKey, TunnelReport, gate};
 use crate::{
-    Draft, Feature, Fence, Revision, State,
+    Draft, Fence, Revision, State,
     host::{Host, host_of_caller},
     id::HostId,
     instance::Instance,
@@ -213,17 +213,13 @@ fn with_claim(state: &State, host: HostId, mac: Mac, address: IpAddr) -> Option<
 }
 
 impl State {
-    /// Returns the command that stores a host's report, if it differs from the stored one and the protocol in force has
-    /// networks.
+    /// Returns the command that stores a host's report, if it differs from the stored one.
     #[must_use]
     pub fn link_report(&self, host: &Host, report: LinkReport) -> Option<LinkCommand> {
-        let is_stored = self.host_links.get(&host.id).is_some_and(|link| link.report == report);
-        let (host, fence, report) = (host.id, host.fence, Box::new(report));
-        (self.has(Feature::Networks) && !is_stored).then_some(LinkCommand::Report {
-            host,
-            fence,
-            report,
-        })
+        if self.host_links.get(&host.id).is_some_and(|link| link.report == report) {
+            return None;
+        }
+        Some(LinkCommand::Report { host: host.id, fence: host.fence, report: Box::new(report) })
     }
 
     /// The largest packet of a guest that fits through the tunnel between two hosts, bytes.

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Backup, CopyState, FIRST_ID, LAST_ID, Manifest, catalogue};
 use crate::{
-    Draft, Feature, Revision, State, backup_store,
+    Draft, Revision, State, backup_store,
     disk::Layer,
     host::Capability,
     id::{BackupId, HostId, OperationId, VmId},
@@ -257,7 +257,7 @@ pub(crate) fn fail_uploads(draft: &mut Draft) {
 /// Fails a VM's upload if its snapshot is lost, and releases the snapshots of backups that are not complete.
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
-    let Some(vm) = state.vms.get(&id).filter(|_| state.has(Feature::Backups)) else { return };
+    let Some(vm) = state.vms.get(&id) else { return };
     if let Some(row) = state.upload_of(id)
         && let Some(upload) = &row.upload
         && (vm.deleting || state.snapshot_of_backup(id, row.id()).is_none())

@@ -127,12 +127,11 @@ impl State {
             .map(|it| it.taken_wall_ms);
         let since_ms = taken.max().unwrap_or(wall_ms);
 
-        self.has(Feature::Recoveries)
-            && newest.is_some_and(|row| {
-                row.manifest.layer.revision().epoch() == self.epoch
-                    && row.manifest.taken_wall_ms > since_ms
-                    && !self.is_future(row.manifest.taken_wall_ms)
-            })
+        newest.is_some_and(|row| {
+            row.manifest.layer.revision().epoch() == self.epoch
+                && row.manifest.taken_wall_ms > since_ms
+                && !self.is_future(row.manifest.taken_wall_ms)
+        })
     }
 
     /// Whether a recovery from the cluster's last backup in a store would run a VM twice, miss one, or bring a deleted

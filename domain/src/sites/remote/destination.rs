@@ -5,7 +5,7 @@
 
 use super::{CLUSTER_KIND, Destination};
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     id::ProviderId,
     limit,
     name::Name,
@@ -100,7 +100,7 @@ impl State {
     /// Names something that a standby uses, although it is not offered to its project: `muc/blue`, or `bridge br0`.
     #[must_use]
     pub fn unoffered_in_standby(&self, row: &Standby) -> Option<String> {
-        let project = self.projects.get(&row.project).filter(|_| self.has(Feature::PeerRights))?;
+        let project = self.projects.get(&row.project)?;
         let (name, offers) = (&project.name, &project.offers);
         let pool = |it: &Name| (!offers.pools.contains(it)).then(|| format!("pool {it}"));
         let of_copy = |vm: &Vm| {

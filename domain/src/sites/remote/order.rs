@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Destination;
 use crate::{
-    Feature, Fence, State,
+    Fence, State,
     backup::{ImageManifest, VolumeManifest},
     disk::{DiskId, Layer},
     id::{Digest, VmId, VolumeId},
@@ -235,7 +235,7 @@ impl State {
             volumes,
         };
         let base = base.map(|it| self.snapshot_id(it));
-        let overwrites = base.is_none() && !received.is_empty() && self.has(Feature::References);
+        let overwrites = base.is_none() && !received.is_empty();
         Some(SnapshotTransfer { snapshot, layer: row.layer, base, overwrites, disks })
     }
 

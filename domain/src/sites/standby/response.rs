@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{CopyReport, Standby, StandbyCommand};
 use crate::{
-    Feature, Fence, State,
+    Fence, State,
     envelope::Command,
     id::{OperationId, VmId},
     remote::{PeerVm, RemoteCommand, Right, Term},
@@ -57,7 +57,7 @@ impl State {
     /// The report about a VM that the standby site has not taken over, if the log needs one.
     fn confirmation(&self, vm: &Vm, has_plan: bool) -> Option<CopyReport> {
         let replication = vm.replication()?;
-        if has_plan && self.has(Feature::Takeovers) && self.is_leaving_standby(vm) {
+        if has_plan && self.is_leaving_standby(vm) {
             return Some(CopyReport::Unlisted);
         }
         let has_old_problem = replication.sending.is_none() && replication.problem.is_some();

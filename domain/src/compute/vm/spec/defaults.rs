@@ -1,7 +1,7 @@
 //! The values that the command line and the dashboard propose for a new VM. API calls and manifests do not get them.
 
 use crate::{
-    Feature, State,
+    State,
     host::Capability,
     name::Name,
     setting::Key,
@@ -55,8 +55,8 @@ impl State {
                 .filter(|host| host.machine().is_some())
                 .all(|host| host.supports(capability))
         };
-        let is_new = self.has(Feature::AnyGuest) && all_support(Capability::Hardware);
-        let has_room = self.has(Feature::Hotplug) && all_support(Capability::Hotplug);
+        let is_new = all_support(Capability::Hardware);
+        let has_room = all_support(Capability::Hotplug);
 
         VmDefaults {
             hardware_version: match (is_new, has_room) {
