@@ -76,7 +76,7 @@ async fn rules_choose_the_host_and_survive_clones_and_older_clients() {
     let copy = spec_of(&admin, "copy").await;
     assert_eq!((&copy["placement"], &copy["until"]), (&stored["placement"], &Value::Null));
 
-    // An older client writes the spec back without the fields that it does not know.
+    // A client writes the spec back without these fields.
     let bare = spec(json!({}));
     for (exact, fields) in [(false, Value::Null), (true, json!(["placement", "until"]))] {
         let plan = json!({"vms": [{"name": "web", "spec": bare}], "exact": exact});

@@ -125,7 +125,7 @@ async fn limits_are_removed_only_on_request() {
         shell.ok("apply -f db.yaml");
     };
 
-    // An older client drops the field from the spec that it writes back.
+    // A client drops the field from the spec that it writes back.
     apply("{iops: 9, bandwidth: 1G}");
     let mut known = spec().await;
     known.as_object_mut().unwrap().remove("diskLimits");

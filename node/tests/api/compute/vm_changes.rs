@@ -122,7 +122,7 @@ async fn describe(lab: &Lab) {
     let mut noted = plain.clone();
     noted["description"] = "shop".into();
     noted["placement"] = json!({"preferApartFrom": {"app": "web"}});
-    // An older client drops both fields, so only an exact update removes them.
+    // Only an exact update removes both fields.
     for (spec, exact, is_noted) in
         [(&noted, false, true), (&plain, false, true), (&plain, true, false)]
     {

@@ -204,7 +204,7 @@ async fn budget_admits_a_vm_with_an_end_and_explains_why_another_waits() {
     add_providers(&admin, &[("sim", "cloud-of-costs-rs".to_owned())]).await;
     let budget = |micros: &str| json!({"budgetMicros": micros});
     ok(&admin, "UpdateProject", json!({"project": "default", "budget": budget("1000000")})).await;
-    // A request without a budget, as an older client sends it, keeps the budget.
+    // A request without a budget keeps the budget.
     ok(&admin, "UpdateProject", json!({"project": "default", "quota": {"vms": "9"}})).await;
 
     // An update of the budget alone must not accept prices that were held back.

@@ -238,7 +238,7 @@ async fn addresses_stay_with_their_vm(blue: &Client) {
     let choices = |spec: &Value| json!([spec["nics"], spec["publish"]]);
     assert_eq!(choices(&stopped["spec"]), choices(&wanted));
 
-    // Clients of earlier releases know only a NIC's network.
+    // A NIC with only its network keeps its other values.
     let old = spec(json!({"nics": [{"network": "lab"}]}));
     done(blue, "UpdateVm", json!({"vm": "db", "spec": old})).await;
     assert_eq!(choices(&vm(blue, "db").await["spec"]), choices(&wanted));

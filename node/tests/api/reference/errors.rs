@@ -99,7 +99,7 @@ const NODE_REASONS: [(&str, Code, &str, &str); 24] = [
     (
         "NO_GUEST_ACCESS",
         Code::FailedPrecondition,
-        "The VM's host reaches neither agents nor SSH servers: it is at a provider, or not upgraded yet.",
+        "The VM's host reaches neither agents nor SSH servers: it is at a provider, or its driver cannot.",
         "Connect to the guest's address with SSH. The CLI does that by itself.",
     ),
     (
