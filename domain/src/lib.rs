@@ -16,6 +16,8 @@
 //!
 //! The modules lie in ten areas. Each area may use `engine` and those before it in this order: `values`, `compute`,
 //! `identity`, `networking`, `money`, `protection`, `sites`, `automation`, `monitoring`. Paths do not name the area.
+//!
+//! `released` has the rules of older protocols. Like `engine`, it may use all areas, and all may use it.
 
 mod automation;
 mod compute;
@@ -25,6 +27,7 @@ mod money;
 mod monitoring;
 mod networking;
 mod protection;
+mod released;
 mod sites;
 mod values;
 
@@ -38,7 +41,7 @@ pub use money::*;
 pub use monitoring::*;
 pub use networking::*;
 pub use protection::*;
-pub use protocol::Feature;
+pub(crate) use released::Feature;
 pub use resource::{Registered, Tables};
 pub use revision::{Fence, Revision};
 pub use sites::*;

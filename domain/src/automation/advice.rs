@@ -175,12 +175,12 @@ pub enum AdviceStep {
 }
 
 impl Advice {
-    const fn has_begun(&self) -> bool {
+    pub(crate) const fn has_begun(&self) -> bool {
         self.started_wall_ms > 0
     }
 
     /// The time since it got its status, milliseconds.
-    const fn age_ms(&self, state: &State) -> u64 {
+    pub(crate) const fn age_ms(&self, state: &State) -> u64 {
         state.last_wall_ms.saturating_sub(self.since_wall_ms)
     }
 

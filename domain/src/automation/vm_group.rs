@@ -22,7 +22,7 @@ mod template;
 pub use command::{Rollout, Scale, VmGroupCommand};
 pub use health::{Health, HealthReport};
 pub(crate) use health::{host_changed, reconcile_member};
-pub(crate) use kept::upgrade_kept;
+pub(crate) use kept::{keep, with_failover_stay};
 pub use member::Membership;
 pub(crate) use member::{MemberIndex, ensure_not_member, ensure_not_replaceable};
 pub use rules::{Rules, Target};
@@ -31,6 +31,7 @@ pub use crate::health_check::HealthCheck;
 pub(crate) use scale::{hold_all, tick};
 pub use status::GroupStatus;
 pub use step::Step;
+pub(crate) use template::name_suffix;
 pub use template::{RolledBack, Template};
 
 use std::sync::Arc;

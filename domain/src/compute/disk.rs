@@ -10,7 +10,6 @@ mod files;
 mod id;
 mod layer;
 mod placement;
-pub(crate) mod protocol5;
 mod reconcile;
 mod relocate;
 mod removal;
@@ -21,8 +20,8 @@ pub use desired::{AttachedVolume, CloneSource, DesiredDisks, MemoryTask, MemoryU
 pub use files::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
 pub use id::DiskId;
 pub use layer::Layer;
+pub(crate) use placement::{current_pool_refusal, migration_blocker, record_created, vm_placed};
 pub use placement::{disk_refusal, disk_wait, pool_refusal};
-pub(crate) use placement::{migration_blocker, record_created, vm_placed};
 pub(crate) use reconcile::{reconcile, release_volumes, request_change};
 pub(crate) use relocate::{
     assume_pivoted, begin_move, copy_progress, ensure_no_disk_move, host_lost, is_irreversible,

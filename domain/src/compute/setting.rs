@@ -160,11 +160,6 @@ impl State {
     }
 }
 
-/// Limits rebalancing to advice, so that an upgraded cluster does not begin to migrate VMs by itself.
-pub(crate) fn keep_rebalancing_manual(draft: &mut Draft) {
-    draft.put(Setting { key: Key::Rebalance, value: 1, revision: Revision::ZERO });
-}
-
 impl ResourceCommand for SettingCommand {
     fn facts(&self) -> Facts {
         Facts::ADMIN

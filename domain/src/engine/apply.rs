@@ -8,7 +8,6 @@ use std::{
 use crate::{
     Draft, Feature, State, access,
     audit::{self, Line},
-    codec,
     envelope::{Envelope, Outcome},
     event::{Change, Event},
     fingerprint::{self, Format},
@@ -16,6 +15,7 @@ use crate::{
     operation,
     reconcile::reconcile,
     rejected::{Reason, Rejected},
+    released,
     request::CompletedRequest,
 };
 
@@ -251,15 +251,10 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
         // Reserve first, so that an event with thousands of rows does not reallocate the buffer repeatedly.
         const ROW_BYTES: usize = 1024;
         effect.reserve(ROW_BYTES * (1 + event.changes.len()));
-        if state.has(Feature::Fingerprints) {
-            let format = if state.has(Feature::SparseFingerprints) {
-                Format::Named
-            } else {
-                Format::Protocol5
-            };
-            fingerprint::append(&mut effect, &*event, format);
+        if state.has(Feature::SparseFingerprints) {
+            fingerprint::append(&mut effect, &*event, Format::Named);
         } else {
-            codec::append(&mut effect, &*event);
+            released::protocol5::fingerprint::append_event(state, &mut effect, &event);
         }
         state.events.push(event);
     }

@@ -16,8 +16,8 @@ use crate::{
     principal::Role,
     project::Project,
     reconcile::{Effect, reconcile},
-    reference,
     rejected::{Reason, Rejected, Violation},
+    released,
     resource::{Facts, ResourceCommand},
     scope::Scope,
     snapshot,
@@ -218,46 +218,17 @@ pub(crate) fn tick(draft: &mut Draft) {
 }
 
 fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
-    let (current, common) =
-        (draft.state().protocol_version, draft.state().newest_common_protocol());
+    let current = draft.state().protocol_version;
+    let common = draft.state().newest_common_protocol();
     if to <= current || to > common {
         let message = format!(
             "protocol {current} is in force, and the newest that all nodes support is {common}"
         );
         return Rejected::check_violations(vec![Violation::new("to", message)]);
     }
-    let had_volume_lists = draft.state().has(Feature::SnapshotVolumes);
-    let had_costs = draft.state().has(Feature::Costs);
-    let had_pool_states = draft.state().has(Feature::PoolStates);
-    let had_pool_problems = draft.state().has(Feature::PoolProblems);
-    let had_place_rules = draft.state().has(Feature::PlaceRules);
-    let had_advice = draft.state().has(Feature::Advice);
-    let had_consent = draft.state().has(Feature::DataConsent);
+
     draft.raise_protocol(to);
-    if !had_consent && draft.state().has(Feature::DataConsent) {
-        draft.add_effect(Effect::UpgradeKeptVms);
-        draft.add_effect(Effect::UpgradeCosts);
-    }
-    reference::repair_all(draft);
-    if !had_advice && draft.state().has(Feature::Advice) {
-        draft.add_effect(Effect::BeginAdvice);
-    }
-    if !had_place_rules && draft.state().has(Feature::PlaceRules) {
-        territory::add_first(draft);
-        alert::add_rules_of_protocol_6(draft);
-    }
-    if !had_pool_states && draft.state().has(Feature::PoolStates) {
-        alert::add_rules_of_protocol_7(draft);
-    }
-    if !had_pool_problems && draft.state().has(Feature::PoolProblems) {
-        alert::add_rules_of_protocol_8(draft);
-    }
-    if !had_costs && draft.state().has(Feature::Costs) {
-        draft.add_effect(Effect::BeginCharges);
-    }
-    if !had_volume_lists && draft.state().has(Feature::SnapshotVolumes) {
-        draft.add_effect(Effect::UpgradeDisks);
-    }
+    released::convert_rows(draft, current);
     Ok(())
 }
 

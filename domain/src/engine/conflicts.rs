@@ -225,13 +225,8 @@ impl Act {
     /// The feature from which on a condition blocks it. A condition needs none if it has always blocked the act, or if no
     /// VM could be in it before.
     fn since(self, condition: Condition) -> Option<Feature> {
-        const LATER: &[(Act, Condition, Feature)] = &[
-            (Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes),
-            (Act::Restore, Condition::UnknownUser, Feature::Orphans),
-            (Act::Migrate, Condition::UnknownUser, Feature::Orphans),
-            (Act::RemoteMigrate, Condition::UnknownUser, Feature::Orphans),
-            (Act::CloudMigrate, Condition::UnknownUser, Feature::Orphans),
-        ];
+        const LATER: &[(Act, Condition, Feature)] =
+            &[(Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes)];
         LATER.iter().find(|row| (row.0, row.1) == (self, condition)).map(|row| row.2)
     }
 

@@ -17,11 +17,11 @@ use std::collections::BTreeSet;
 pub(crate) use effect::Effect;
 
 use crate::{
-    Draft, Feature,
+    Draft,
     advice::{self, AdviceId, AdviceSubject},
     backup, cost, disk, host,
     id::{HostId, VmId},
-    network, operation, remote, replica, restore, snapshot, vm, vm_group,
+    network, operation, released, remote, replica, restore, snapshot, vm, vm_group,
 };
 
 /// The key of something to evaluate again after a change. The lowest key runs first.
@@ -76,7 +76,7 @@ fn run_rechecks(draft: &mut Draft) {
                 advice::subject_changed(draft, AdviceSubject::Host(host));
             }
             Some(Recheck::GuestsEnded(host)) => host::guests_ended(draft, host),
-            Some(Recheck::Pools) => disk::protocol5::recheck_cleanups(draft),
+            Some(Recheck::Pools) => released::protocol5::disks::recheck_cleanups(draft),
             Some(Recheck::Gates) => network::reconcile_gates(draft),
             Some(Recheck::Charges(vm)) => {
                 cost::reconcile_charges(draft, vm);
@@ -89,10 +89,7 @@ fn run_rechecks(draft: &mut Draft) {
                 reconcile_vm(draft, vm);
                 advice::vm_changed(draft, vm);
                 replica::reconcile(draft, vm);
-                if !draft.state().has(Feature::EagerRechecks) {
-                    // Protocol 4 takes one step of a migration for each report.
-                    draft.cancel_recheck(Recheck::Vm(vm));
-                }
+                released::protocol4::cancel_recheck(draft, vm);
             }
             None => return,
         }

@@ -56,12 +56,6 @@ pub(crate) fn tick(draft: &mut Draft) {
     }
 }
 
-/// Brings charges and the prices of sleeping hosts to protocol 7.
-pub(crate) fn upgrade(draft: &mut Draft) {
-    recheck_charges(draft, None);
-    draft.state().host_prices.clone().keys().for_each(|host| host_changed(draft, *host));
-}
-
 /// Narrows an amount that was computed in 128 bits. It saturates at both ends.
 fn narrow(amount: i128) -> u64 {
     u64::try_from(amount.max(0)).unwrap_or(u64::MAX)

@@ -26,9 +26,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 pub use command::AlertCommand;
-pub(crate) use default_rules::{
-    add_rules_of_protocol_6, add_rules_of_protocol_7, add_rules_of_protocol_8,
-};
+pub(crate) use default_rules::add_default_rules;
 pub use evaluate::Trend;
 #[doc(hidden)]
 pub use evaluate::evict_resolved;

@@ -4,8 +4,6 @@
 //! each with its name, and enum variants have their names too: a field or variant that only the newer release has
 //! changes nothing until it is used. Protocol 5 used positions instead of names; [`released`] has its layout.
 
-mod released;
-
 use std::fmt;
 
 use serde::{
@@ -15,6 +13,8 @@ use serde::{
         SerializeTupleStruct, SerializeTupleVariant,
     },
 };
+
+use crate::released::protocol5::fingerprint as released;
 
 /// A value follows.
 const PRESENT: u8 = 1;

@@ -9,7 +9,7 @@ use crate::{
     host::Capacity,
     id::{HostId, VmId},
     instance::{Phase, is_allowed_on},
-    label, limit,
+    label, limit, released,
     rental::Rental,
     vm::{self, Affinity, Desired, Vm},
 };
@@ -38,21 +38,15 @@ impl State {
     /// The time until a VM or host may be rebalanced again, milliseconds.
     #[must_use]
     pub fn rebalance_rest_left_ms(&self, subject: AdviceSubject) -> u64 {
-        let rest_ms = match subject {
-            _ if !self.has(Feature::Balancing) => limit::OLD_REBALANCE_REST_MS,
-            AdviceSubject::Vm(_) => limit::REBALANCE_REST_MS,
-            AdviceSubject::Host(_) => return 0,
-        };
+        if !self.has(Feature::Balancing) {
+            return released::protocol7::rebalance_rest_left_ms(self, subject);
+        }
+        let AdviceSubject::Vm(vm) = subject else { return 0 };
 
         // A drain or a user may have taken the VM to a host that balancing has not chosen.
-        let host = match subject {
-            AdviceSubject::Vm(vm) if self.has(Feature::Balancing) => {
-                self.instance_of(vm).map(|it| (vm, it.host))
-            }
-            AdviceSubject::Vm(_) | AdviceSubject::Host(_) => None,
-        };
+        let host = self.instance_of(vm).map(|instance| instance.host);
         let is_source_or_target = |change: &AdviceChange| {
-            host.is_none_or(|(vm, host)| {
+            host.is_none_or(|host| {
                 change.subject() == AdviceSubject::Host(host)
                     || change.moves().contains(&(vm, host))
             })
@@ -63,7 +57,10 @@ impl State {
                 && row.proposal.change.is_relief()
                 && is_source_or_target(&row.proposal.change)
         });
-        reliefs.map(|row| rest_ms.saturating_sub(row.age_ms(self))).max().unwrap_or(0)
+        reliefs
+            .map(|row| limit::REBALANCE_REST_MS.saturating_sub(row.age_ms(self)))
+            .max()
+            .unwrap_or(0)
     }
 
     /// Whether the label `no-advice` keeps advice from resizing or moving a VM.

@@ -115,7 +115,7 @@ fn dry_run_ids() -> (VmId, OperationId) {
 }
 
 /// The end of the name of the member with this id.
-pub(super) fn name_suffix(id: VmId) -> String {
+pub(crate) fn name_suffix(id: VmId) -> String {
     Digest::fast_hash(&[id.as_untyped_uuid().as_bytes()]).to_string()[..SUFFIX_LEN].to_owned()
 }
 

@@ -3,6 +3,7 @@
 use crate::{
     Feature, State, limit,
     rejected::Violation,
+    released,
     vm::{CPU_BASELINE, DiskBus, Failover, Firmware, Network, Nic, Os, VmSpec},
 };
 
@@ -145,14 +146,9 @@ fn check_rental_policy(state: &State, spec: &VmSpec, violations: &mut Vec<Violat
         (!spec.network_config.is_empty(), "a network configuration"),
         (spec.nics.iter().any(|nic| nic.bridge().is_some()), "a bridge"),
         (
-            !state.has(Feature::Gates) && spec.nics.iter().any(|nic| *nic != Nic::on(Network::Nat)),
-            "a network or address of the cluster",
-        ),
-        (
             !has_tunnel && spec.nics.iter().any(|nic| *nic != Nic::on(Network::Nat)),
             "an address or a bandwidth on `nat`, instead of a network of its project,",
         ),
-        (!state.has(Feature::Gates) && !spec.publish.is_empty(), "published ports"),
         (
             !has_tunnel && !spec.publish.is_empty(),
             "published ports on `nat`, instead of a network of its project,",
@@ -166,6 +162,7 @@ fn check_rental_policy(state: &State, spec: &VmSpec, violations: &mut Vec<Violat
         (!spec.disk_limits.is_unlimited(), "disk limits"),
     ];
     if let Some((_, what)) = own_host_features.iter().find(|(is_used, _)| *is_used) {
+        let what = released::wording(state.protocol_version, what);
         let message = format!("a VM with {what} cannot be rented; leave out one of them");
         violations.push(Violation::new("spec.rent", message));
     }

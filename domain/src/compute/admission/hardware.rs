@@ -3,12 +3,9 @@
 use crate::{
     Feature, State, limit,
     rejected::Violation,
-    vm::{DiskBus, Failover, Os, VmSpec},
+    released,
+    vm::{Failover, Os, VmSpec},
 };
-
-/// Maximum number of additional disks on SATA in protocol 7. Its one controller has six ports; the root disk and the
-/// cloud-init seed take two.
-const SATA_DISKS_MAX: usize = 4;
 
 pub(super) fn check(
     state: &State,
@@ -16,20 +13,9 @@ pub(super) fn check(
     old: Option<&VmSpec>,
     violations: &mut Vec<Violation>,
 ) {
+    violations.extend(released::protocol7::sata_violation(state, spec));
+
     let mut report = |field: &str, message: &str| violations.push(Violation::new(field, message));
-    let (sata_max, beside) = match spec.cdroms.is_empty() {
-        true => (SATA_DISKS_MAX, ""),
-        false => (SATA_DISKS_MAX - limit::CDROMS_MAX, " and the CD drives"),
-    };
-    if spec.disk_bus == DiskBus::Sata
-        && spec.disks.len() > sata_max
-        && !state.has(Feature::MoreSataPorts)
-    {
-        let remedy = "use virtio, or fewer disks";
-        let message =
-            format!("sata supports {sata_max} disks besides the root disk{beside}; {remedy}");
-        report("spec.disk_bus", &message);
-    }
     if spec.has_local_tpm() && spec.failover == Failover::Restart {
         let message = "its state stays on the VM's host, so a restart elsewhere would lose its keys; use hardware \
                        version 2 or failover stay, or leave out the TPM";
@@ -64,19 +50,13 @@ pub(super) fn check(
             "is not the content of an answer file, whose root element is <unattend>",
         );
     }
-    if spec.os == Os::Windows
-        && !spec.network_config.is_empty()
-        && !state.has(Feature::NetworkConfigForWindows)
-    {
-        report("spec.network_config", "is for cloud-init, which Windows lacks; remove it");
-    }
+    violations.extend(released::protocol7::network_config_violation(state, spec));
+
     let units = spec.devices.values().fold(0, |sum: u32, count| sum.saturating_add(*count));
     if units > limit::DEVICES_MAX || spec.devices.values().any(|count| *count == 0) {
         let max = limit::DEVICES_MAX;
-        report(
-            "spec.devices",
-            &format!("must have at least 1 of each kind, and at most {max} in all"),
-        );
+        let message = format!("must have at least 1 of each kind, and at most {max} in all");
+        violations.push(Violation::new("spec.devices", message));
     }
 }
 

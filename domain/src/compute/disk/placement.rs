@@ -25,7 +25,7 @@ pub fn pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
     current_pool_refusal(vm, host)
 }
 
-pub(super) fn current_pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
+pub(crate) fn current_pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
     let wanted = vm.spec.pool.as_ref()?;
     match (host.pools().get(wanted), vm.pool) {
         (None, _) => Some(format!("without pool {wanted}")),

@@ -16,6 +16,7 @@ use crate::{
     operation::Progress,
     patch::Patch,
     reconcile::Effect,
+    released,
     rental::{MachineRecord, Rental},
 };
 
@@ -239,18 +240,10 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
             (Some(_), None) if !report.released => return,
             // A missing guest does not show that its files were retained.
             (None, None) if vm.retention.is_some() && !report.released => return,
-            (Some(_), _) if draft.state().has(Feature::UnifiedRemoval) => {}
-            (Some(_), _) if report.released => draft.add_effect(Effect::DisksRemoved(vm.id)),
-            // Its host has released the instance but cannot remove the disks. Let another host try.
-            (Some(_), Some(failure)) => {
-                draft.add_effect(Effect::StepFailed(vm.id, failure.message.clone()));
-                super::remove(draft, old.id, RemovalProof::Absent);
-                if draft.state().secondary_of(vm.id).is_none() {
-                    disk::protocol5::place_cleanup_instance(draft, vm.id, Some(old.host));
-                }
-                return;
+            (Some(_), _) if !draft.state().has(Feature::UnifiedRemoval) => {
+                return released::protocol5::disks::record_absent(draft, &old, &report);
             }
-            (Some(_), None) | (None, _) => {}
+            (Some(_) | None, _) => {}
         }
         return super::remove(draft, old.id, RemovalProof::Absent);
     }

@@ -9,7 +9,7 @@ use crate::{
     instance::{EndReason, Instance, Phase, Role, incoming_instance, retire, source_has_left},
     limit,
     operation::{self, Operation, Status, Step},
-    reconcile::Recheck,
+    released,
     setting::Key,
     vm,
 };
@@ -164,8 +164,8 @@ pub(crate) fn handle_missed_deadline(draft: &mut Draft, row: Operation) {
             update_migration(draft, vm, |migration| migration.is_overdue = true);
         }
         let is_rolling_back = mark_rolling_back(draft, vm, &reason);
-        if !is_rolling_back && !draft.state().has(Feature::EagerRechecks) {
-            draft.cancel_recheck(Recheck::Vm(vm));
+        if !is_rolling_back {
+            released::protocol4::cancel_recheck(draft, vm);
         }
     }
 }

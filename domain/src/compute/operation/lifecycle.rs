@@ -12,6 +12,7 @@ use crate::{
     instance::{EndReason, Instance, Phase as InstancePhase},
     limit, migration,
     reconcile::Effect,
+    released,
     setting::Key,
     vm::{self, Vm},
 };
@@ -61,10 +62,9 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
                 "it stays suspended; see --discard-memory"
             }
             (Kind::Stop, _) if was_off => "",
-            (Kind::Stop, Some(EndReason::Shutdown)) if state.has(Feature::PlainWords) => {
-                "clean shutdown"
+            (Kind::Stop, Some(EndReason::Shutdown)) => {
+                released::wording(state.protocol_version, "clean shutdown")
             }
-            (Kind::Stop, Some(EndReason::Shutdown)) => "the guest shut itself down",
             (Kind::Stop, Some(EndReason::Killed)) => "the guest did not answer; its power was cut",
             (Kind::Stop, Some(EndReason::Crashed)) => "the guest crashed while shutting down",
             (Kind::Failover, _) => &operation.message,
@@ -276,7 +276,7 @@ pub(crate) fn expire(draft: &mut Draft) {
         let reason = awaited.map(ToString::to_string).or(reason);
         let reason = reason.unwrap_or_else(|| match operation.host() {
             Some(host) if operation.kind == Kind::Drain => {
-                let what = if state.has(Feature::DrainMessage) { "instances" } else { "bodies" };
+                let what = released::wording(state.protocol_version, "instances");
                 format!("{what} left on the host: {}", state.instances_on(host).count())
             }
             Some(_) | None => "its host did not get it done".to_owned(),

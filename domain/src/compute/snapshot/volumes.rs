@@ -36,7 +36,8 @@ impl State {
         self.indexes.kept_layers.range(all).map(|(_, layer)| *layer)
     }
 
-    fn volumes_where(
+    /// The VM's volumes whose attachment satisfies `predicate`.
+    pub(crate) fn volumes_where(
         &self,
         vm: VmId,
         predicate: impl Fn(Attachment) -> bool,
@@ -48,11 +49,6 @@ impl State {
     /// The volumes of a VM, without those that are being detached or are read-only.
     pub(super) fn volumes_not_detaching(&self, vm: VmId) -> Vec<(VolumeId, Name)> {
         self.volumes_where(vm, |it| it.detach_change.is_none() && it.since != Layer::NEVER)
-    }
-
-    /// The volumes that a VM has had since before this layer. In protocol 5, these are the volumes of its snapshot.
-    pub(crate) fn volumes_attached_before(&self, vm: VmId, layer: Layer) -> Vec<(VolumeId, Name)> {
-        self.volumes_where(vm, |it| it.since < layer)
     }
 
     /// The volumes that a snapshot or its VM has, sorted by name, with what a rollback would do with each.

@@ -23,6 +23,7 @@ use crate::{
     instance::{self, Instance, RemovalProof},
     operation::{self, Kind, Status},
     rejected::{Reason, Rejected},
+    released,
 };
 
 /// Deletes a VM by a new operation. With `now`, it cannot be undeleted.
@@ -113,7 +114,7 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     let is_released = state.instance_of(id).is_none() && state.secondary_of(id).is_none();
     let Some(vm) = state.vms.get(&id).filter(|_| is_released).cloned() else { return };
     if vm.pool.is_some() && !state.has(Feature::UnifiedRemoval) {
-        return disk::protocol5::place_cleanup_instance(draft, id, None);
+        return released::protocol5::disks::place_cleanup_instance(draft, id, None);
     }
     if (vm.pool.is_some() && vm.retention.is_none()) || vm.copies.has_pending_work() {
         return remove_files(draft, &vm);

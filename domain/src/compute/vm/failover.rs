@@ -17,7 +17,7 @@ use crate::{
     name::Name,
     operation::{self, Kind, Operation, Status},
     reconcile::Recheck,
-    replica, snapshot,
+    released, replica, snapshot,
 };
 
 /// Whether the VM should fail over, and safely can now.
@@ -180,8 +180,8 @@ pub(crate) fn recreate(draft: &mut Draft, id: VmId, operation: OperationId, reas
 }
 
 /// The word for new disks in the messages of operations, which are stored.
-const fn recreated(state: &State) -> &'static str {
-    if state.has(Feature::CommonWords) { "recreated" } else { "made anew" }
+fn recreated(state: &State) -> &'static str {
+    released::wording(state.protocol_version, "recreated")
 }
 
 /// The message for a VM with failover `stay` whose guest has ended with its host, with the remedy if the host never

@@ -134,20 +134,6 @@ impl VmSpec {
     pub fn has_one_socket(&self) -> bool {
         self.hardware_version.has_one_socket(self.os)
     }
-
-    /// Returns the spec as protocol 6 can store it.
-    pub(crate) fn with_old_hardware(&self) -> VmSpec {
-        VmSpec {
-            hardware_version: HardwareVersion::V1,
-            machine_type: String::new(),
-            cdroms: Vec::new(),
-            os: Os::Linux,
-            time_zone: String::new(),
-            unattend: String::new(),
-            devices: [].into(),
-            ..self.clone()
-        }
-    }
 }
 
 impl State {

@@ -18,8 +18,9 @@ use crate::{
     network::{self, Previous, network_refusal},
     pool::ensure_pool_capacity_for_vm,
     project,
-    reconcile::{Effect, Recheck},
+    reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
+    released,
 };
 
 pub(super) fn update(
@@ -99,10 +100,7 @@ pub(super) fn update(
         draft.add_effect(Effect::VmEnlarged(id));
     }
     draft.put(vm);
-    if !draft.state().has(Feature::EagerRechecks) {
-        // In protocol 4, an update never ends an operation.
-        draft.cancel_recheck(Recheck::Vm(id));
-    }
+    released::protocol4::cancel_recheck(draft, id);
     Ok(())
 }
 

@@ -16,6 +16,7 @@ use crate::{
     project::{self, Offers},
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
+    released,
     vm::{self, Vm},
 };
 
@@ -51,9 +52,7 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
             Ok(())
         }
         VolumeCommand::Removed(copies) => {
-            for (owner, copy) in copies {
-                draft.add_effect(Effect::CopyRemoved(owner, copy, None));
-            }
+            released::protocol5::disks::copies_removed(draft, copies);
             Ok(())
         }
         VolumeCommand::RemovalFailed { vm, message } => {
@@ -283,9 +282,9 @@ fn place(state: &State, volume: &Volume, vm: &Vm, host: &Host) -> Result<DiskPla
     };
     let is_replicated = vm.spec.restarts_from_replica();
     if is_replicated && !state.can_replicate_volume(volume) {
-        let kind = if state.has(Feature::ReplicaVolumes) { " in pools" } else { "" };
+        let volumes = released::wording(state.protocol_version, "volumes in pools");
         return refuse(format!(
-            "the VM restarts from its replica, and volumes{kind} are not replicated; move its disks to a pool"
+            "the VM restarts from its replica, and {volumes} are not replicated; move its disks to a pool"
         ));
     }
     if is_replicated {

@@ -21,9 +21,9 @@ use crate::{
     operation::{self, Operation, Progress},
     project,
     provider::{self, NewZone},
-    receiver, remote,
+    receiver, released, remote,
     rental::Rental,
-    setting, snapshot, token, vm, volume,
+    snapshot, token, vm, volume,
 };
 
 /// A change that a handler requests in other rows, with the data needed to apply it.
@@ -31,16 +31,8 @@ use crate::{
 pub(crate) enum Effect {
     /// The leader's periodic tick: leases and deadlines may have expired.
     Tick,
-    /// Protocol 6 has come into force.
-    UpgradeDisks,
-    /// Protocol 6 has come into force, so the machines that are already rented get their charges.
-    BeginCharges,
-    /// Protocol 6 has come into force in a cluster that had no advice.
-    BeginAdvice,
-    /// Protocol 7 has come into force, so the VMs that were kept from groups get failover `stay`.
-    UpgradeKeptVms,
-    /// Protocol 7 has begun, which changes charges and the prices of hosts.
-    UpgradeCosts,
+    /// The protocol was raised, so rows of an older one are converted.
+    Convert(released::Conversion),
     /// A VM group may need less of the money that is held for it.
     ReleaseHolds,
     /// A node joined with this token.
@@ -122,7 +114,7 @@ pub(crate) enum Effect {
     Overcommitted(HostId),
     /// A VM's disks were created in its pool, or are back from its deletion.
     DisksCreated(VmId),
-    /// A deleted VM's disks were removed from its pool.
+    /// A deleted VM's disks were removed from its pool, under protocol 4 or 5.
     DisksRemoved(VmId),
     /// A step of a VM's operation failed for this reason. It is retried, unless it has failed too often.
     StepFailed(VmId, String),
@@ -204,11 +196,7 @@ impl Effect {
     pub(crate) fn apply(self, draft: &mut Draft) {
         match self {
             Effect::Tick => cluster::tick(draft),
-            Effect::UpgradeDisks => disk::protocol5::upgrade(draft),
-            Effect::BeginCharges => cost::recheck_charges(draft, None),
-            Effect::BeginAdvice => setting::keep_rebalancing_manual(draft),
-            Effect::UpgradeKeptVms => crate::vm_group::upgrade_kept(draft),
-            Effect::UpgradeCosts => cost::upgrade(draft),
+            Effect::Convert(conversion) => conversion.apply(draft),
             Effect::ReleaseHolds => cost::release_holds(draft),
             Effect::TokenUsed(id, by) => {
                 token::mark_used(draft, id, by);
@@ -304,7 +292,7 @@ impl Effect {
             Effect::GuestAbsent(vm) => disk::release_volumes(draft, vm),
             Effect::Overcommitted(id) => host::mark_overcommitted(draft, id),
             Effect::DisksCreated(vm) => disk::record_created(draft, vm),
-            Effect::DisksRemoved(vm) => disk::protocol5::record_disks_removed(draft, vm),
+            Effect::DisksRemoved(vm) => released::protocol5::disks::record_disks_removed(draft, vm),
             Effect::WaitAdvanced(vm) => operation::restart_deadline(draft, vm),
             Effect::StepFailed(vm, reason) => operation::record_failure(draft, vm, &reason),
             Effect::MigrationProgress(vm, progress, agent) => {

@@ -1,7 +1,7 @@
 //! The alert rules that a cluster gets when it is created or upgraded.
 
 use super::{Rule, RuleCondition, Severity, Signal};
-use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name, time::HOUR_MS};
+use crate::{Draft, Revision, label::Labels, limit, name::Name, released, time::HOUR_MS};
 
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
@@ -13,9 +13,9 @@ const RULES_OF_PROTOCOL_4: [DefaultRule; 12] = [
     ("vm-down", Signal::VmDown, RuleCondition::Above(0), 2 * MINUTE_MS, Severity::Warning,
         "the VM should run and does not"),
     ("host-lost", Signal::HostUp, RuleCondition::Below(1), 0, Severity::Critical,
-        "the host is not heard of: its VMs are unknown, or start elsewhere"),
+        "the host is unreachable: its VMs are unknown, or start elsewhere"),
     ("node-silent", Signal::SilentVoters, RuleCondition::Above(0), MINUTE_MS / 2, Severity::Warning,
-        "a node that votes is not heard of"),
+        "a node that votes is unreachable"),
     ("quorum-at-risk", Signal::LosableVoters, RuleCondition::Below(1), MINUTE_MS / 2, Severity::Critical,
         "if one more voter is lost, nothing can be decided"),
     ("operation-stuck", Signal::StuckOperations, RuleCondition::Above(0), MINUTE_MS, Severity::Warning,
@@ -33,7 +33,7 @@ const RULES_OF_PROTOCOL_4: [DefaultRule; 12] = [
     ("clock-skew", Signal::ClockSkewMs, RuleCondition::Above(2_000), MINUTE_MS, Severity::Warning,
         "the node's clock differs from the leader's by more than 2 s"),
     ("canary-failing", Signal::CanaryFailures, RuleCondition::Above(0), 0, Severity::Warning,
-        "a VM could not be made, run or deleted on the host, as a canary tried"),
+        "a canary VM could not be created, run or deleted on the host"),
 ];
 
 #[rustfmt::skip]
@@ -55,11 +55,11 @@ const RULES_OF_PROTOCOL_5: [DefaultRule; 6] = [
 #[rustfmt::skip]
 const RULES_OF_PROTOCOL_6: [DefaultRule; 19] = [
     ("budget-50", Signal::BudgetUsedPercent, RuleCondition::Above(49), 0, Severity::Info,
-        "at least half of the budget is taken"),
+        "at least half of the budget is committed"),
     ("budget-80", Signal::BudgetUsedPercent, RuleCondition::Above(79), 0, Severity::Warning,
-        "at least 80 % of the budget is taken"),
+        "at least 80 % of the budget is committed"),
     ("budget-100", Signal::BudgetUsedPercent, RuleCondition::Above(99), 0, Severity::Critical,
-        "the whole budget is taken: VMs keep running, and new ones wait"),
+        "the whole budget is committed: VMs keep running, and new ones wait"),
     ("prices-doubted", Signal::PricesDoubted, RuleCondition::Above(0), 0, Severity::Warning,
         "the provider's prices have changed a lot, so the old ones are kept"),
     ("vm-misplaced", Signal::VmMisplaced, RuleCondition::Above(0), 0, Severity::Warning,
@@ -135,61 +135,12 @@ const LISTS: [(u32, &[DefaultRule]); 5] = [
     (8, &RULES_OF_PROTOCOL_8),
 ];
 
-/// Summaries of default rules: as they were stored before protocol 6, and since.
-const REWORDED: [(&str, &str); 3] = [
-    (
-        "the host is not heard of: its VMs are unknown, or start elsewhere",
-        "the host is unreachable: its VMs are unknown, or start elsewhere",
-    ),
-    ("a node that votes is not heard of", "a node that votes is unreachable"),
-    (
-        "a VM could not be made, run or deleted on the host, as a canary tried",
-        "a canary VM could not be created, run or deleted on the host",
-    ),
-];
-
-/// The same for protocol 8.
-const REWORDED_IN_8: [(&str, &str); 3] = [
-    ("at least half of the budget is taken", "at least half of the budget is committed"),
-    ("at least 80 % of the budget is taken", "at least 80 % of the budget is committed"),
-    (
-        "the whole budget is taken: VMs keep running, and new ones wait",
-        "the whole budget is committed: VMs keep running, and new ones wait",
-    ),
-];
-
-/// Returns the rule with its newer summary, if it still has an older default one.
-fn reworded(rule: &Rule, summaries: &[(&str, &str)]) -> Option<Rule> {
-    let (_, summary) = summaries.iter().find(|(old, _)| *old == rule.summary)?;
-    Some(Rule { summary: (*summary).to_owned(), ..rule.clone() })
-}
-
-fn reword_rules(draft: &mut Draft, summaries: &[(&str, &str)]) {
-    let rules = draft.state().alert_rules.values();
-    for rule in rules.filter_map(|rule| reworded(rule, summaries)).collect::<Vec<_>>() {
-        draft.put(rule);
-    }
-}
-
-/// Adds the rules of protocol 6 to an upgraded cluster. It skips a rule if its name is taken or the limit is reached.
-pub(crate) fn add_rules_of_protocol_6(draft: &mut Draft) {
-    reword_rules(draft, &REWORDED);
-    add_rules(draft, &RULES_OF_PROTOCOL_6);
-}
-
-/// Like [`add_rules_of_protocol_6`].
-pub(crate) fn add_rules_of_protocol_7(draft: &mut Draft) {
-    add_rules(draft, &RULES_OF_PROTOCOL_7);
-}
-
-/// Like [`add_rules_of_protocol_6`].
-pub(crate) fn add_rules_of_protocol_8(draft: &mut Draft) {
-    reword_rules(draft, &REWORDED_IN_8);
-    add_rules(draft, &RULES_OF_PROTOCOL_8);
-}
-
-fn add_rules(draft: &mut Draft, new: &[DefaultRule]) {
-    for rule in new.iter().copied().map(to_rule) {
+/// Adds the rules that a protocol has brought to an upgraded cluster. It skips a rule if its name is taken or the limit
+/// is reached.
+pub(crate) fn add_default_rules(draft: &mut Draft, protocol: u32) {
+    let lists = LISTS.into_iter().filter(|(first, _)| *first == protocol);
+    for default in lists.flat_map(|(_, rules)| rules) {
+        let rule = to_rule(*default, protocol);
         let rules = &draft.state().alert_rules;
         if rules.len() < limit::ALERT_RULES_MAX && !rules.contains_key(&rule.name) {
             draft.put(rule);
@@ -197,7 +148,8 @@ fn add_rules(draft: &mut Draft, new: &[DefaultRule]) {
     }
 }
 
-fn to_rule((name, signal, condition, for_ms, severity, summary): DefaultRule) -> Rule {
+fn to_rule(default: DefaultRule, protocol: u32) -> Rule {
+    let (name, signal, condition, for_ms, severity, summary) = default;
     Rule {
         name: Name::new(name).expect("the literal is a name"),
         signal,
@@ -206,7 +158,7 @@ fn to_rule((name, signal, condition, for_ms, severity, summary): DefaultRule) ->
         project: None,
         labels: Labels::new(),
         severity,
-        summary: summary.to_owned(),
+        summary: released::wording(protocol, summary).to_owned(),
         revision: Revision::ZERO,
     }
 }
@@ -215,11 +167,6 @@ impl Rule {
     /// Returns the rules of a new cluster that starts with this protocol version.
     pub(crate) fn defaults(protocol: u32) -> impl Iterator<Item = Rule> {
         let lists = LISTS.into_iter().filter(move |(first, _)| *first <= protocol);
-        lists.flat_map(|(_, rules)| rules).copied().map(to_rule).map(move |rule| {
-            let changes = [(Feature::CommonWords, REWORDED), (Feature::PlainWords, REWORDED_IN_8)];
-            let mut changes =
-                changes.into_iter().filter(|(feature, _)| feature.protocol() <= protocol);
-            changes.find_map(|(_, summaries)| reworded(&rule, &summaries)).unwrap_or(rule)
-        })
+        lists.flat_map(|(_, rules)| rules).map(move |default| to_rule(*default, protocol))
     }
 }

@@ -9,12 +9,13 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Feature, Revision, State,
+    Revision, State,
     disk::{DiskId, Layer},
     id::{BackupId, ClusterId, VmId, VolumeId},
     image::{self, FileKind, Image},
     name::Name,
-    vm::{Desired, DiskLimits, Mac, Vm, VmSpec},
+    released,
+    vm::{Desired, Mac, Vm, VmSpec},
     volume::Volume,
     weekly::Schedule,
 };
@@ -170,47 +171,7 @@ impl Manifest {
                 .filter(|host| state.far_of(host).is_some())
                 .map(|host| host.name.clone()),
         };
-        manifest.for_protocol_of(state)
-    }
-
-    /// Drops the fields that the protocol in force lacks.
-    #[must_use]
-    pub fn for_protocol_of(mut self, state: &State) -> Manifest {
-        if !state.has(Feature::RateLimits) && !self.spec.disk_limits.is_unlimited() {
-            Arc::make_mut(&mut self.spec).disk_limits = DiskLimits::default();
-        }
-
-        if !state.has(Feature::StartDelays) && self.spec.start_delay_s > 0 {
-            Arc::make_mut(&mut self.spec).start_delay_s = 0;
-        }
-
-        if !state.has(Feature::Recoveries) {
-            (self.was_on, self.far_host) = (None, None);
-        }
-
-        if state.has(Feature::GuestIdentity) { self } else { self.as_in_protocol_6() }
-    }
-
-    pub(super) fn as_in_protocol_6(&self) -> Manifest {
-        let volumes = self.volumes.iter().map(|it| VolumeManifest {
-            first_id: None,
-            encrypt: false,
-            ..it.clone()
-        });
-        let volumes = volumes.collect();
-        Manifest {
-            volumes,
-            spec: Arc::new(VmSpec { encrypt: false, ..self.spec.with_old_hardware() }),
-            first_id: None,
-            first_name: None,
-            rebuilt_from: None,
-            owner: None,
-            schedule: None,
-            external_address: None,
-            was_on: None,
-            far_host: None,
-            ..self.clone()
-        }
+        released::protocol7::manifest_for(state, manifest)
     }
 
     /// The disks in the backup, with their sizes in MiB.

@@ -6,7 +6,7 @@ use super::{
     volumes,
 };
 use crate::{
-    Draft, Feature, State,
+    Draft, State,
     disk::Layer,
     host::{Capability, Host, Schedule},
     id::{HostId, VmId},
@@ -14,6 +14,7 @@ use crate::{
     operation::Status,
     reconcile::Effect,
     rejected::{Reason, Rejected},
+    released,
     vm::{self, Vm, hardware_refusal, label_refusal, vm_demand_refusal},
 };
 
@@ -88,9 +89,9 @@ impl State {
     pub fn replica_obstacle(&self, vm: &Vm) -> Option<String> {
         let mut writable = self.volumes_of(vm.id).filter(|volume| !volume.read_only);
         if let Some(volume) = writable.find(|volume| !self.can_replicate_volume(volume)) {
-            let kind = if self.has(Feature::ReplicaVolumes) { " in pools" } else { "" };
+            let volumes = released::wording(self.protocol_version, "volumes in pools");
             return Some(format!(
-                "volumes{kind} are not replicated; detach volume {}, or keep all disks in a pool",
+                "{volumes} are not replicated; detach volume {}, or keep all disks in a pool",
                 volume.name
             ));
         }
@@ -103,10 +104,8 @@ impl State {
         } else if self.replica_policy_of(vm).is_none() {
             "no policy replicates it; see `novacron backup-policy set --replica`"
         } else if vm.spec.has_local_tpm() {
-            match self.has(Feature::AnyGuest) {
-                true => "the state of its TPM is not replicated; use hardware version 2",
-                false => "the state of a TPM is not replicated; use backups",
-            }
+            let reason = "the state of its TPM is not replicated; use hardware version 2";
+            released::wording(self.protocol_version, reason)
         } else if self.instance_of(vm.id)?.is_freshly_adopted() {
             "it was not started since it was adopted; start or reboot it"
         } else {

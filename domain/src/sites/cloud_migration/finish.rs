@@ -14,6 +14,7 @@ use crate::{
     limit, network,
     operation::Status,
     reconcile::Effect,
+    released,
     remote::{self, Content},
     setting::Key,
     vm::{self, Desired, Vm},
@@ -171,8 +172,7 @@ impl State {
     /// The VM that has replaced a retired one.
     #[must_use]
     pub fn successor(&self, row: &CloudMigration) -> Option<&Arc<Vm>> {
-        let named = self.vm_named(&row.project, &row.name);
-        let named = named.filter(|_| !self.has(Feature::RecordedSuccessors));
+        let named = released::protocol7::successor_by_name(self, row);
         row.lineage().filter_map(|id| self.vms.get(&id)).chain(named).find(is_active)
     }
 }

@@ -24,8 +24,6 @@ pub const ADVICE_WAIT_MS: u64 = 10 * 60_000;
 pub const ADVICE_LONG_WAIT_MS: u64 = DAY_MS;
 /// How long a VM stays where it is after rebalancing has moved it, or has failed to.
 pub const REBALANCE_REST_MS: u64 = 4 * HOUR_MS;
-/// The same time before protocol 8. It held for the relieved host too.
-pub const OLD_REBALANCE_REST_MS: u64 = HOUR_MS;
 /// Days of usage without which no VM is made smaller.
 pub const NEEDS_DAYS_MIN: u32 = 7;
 /// How long a saving accrues, and how long it is kept after its end.

@@ -1,36 +1,58 @@
 //! Disks before protocol 6, and their conversion when it comes into force.
 //!
 //! Protocols 4 and 5 remove a deleted VM's disks from a pool through an instance that never runs: its host releases it
-//! and calls the driver's `discard`. The code stays, because nodes must apply entries of those protocols as their
-//! releases did.
+//! and calls the driver's `discard`.
 
 use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Layer, placement::current_pool_refusal};
 use crate::{
     Draft, Feature,
+    disk::{DiskOwner, Layer, current_pool_refusal},
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
-    instance::{self, Instance, Phase, RemovalProof, Role},
-    reconcile::Recheck,
+    instance::{self, Instance, Phase, RemovalProof, Report, Role},
+    reconcile::{Effect, Recheck},
     snapshot::Snapshot,
     vm::{Vm, VmSpec},
 };
 
 /// Converts the rows when protocol 6 comes into force. Snapshots get their list of volumes, and the disks of deleted
 /// VMs are removed like all other files.
-pub(crate) fn upgrade(draft: &mut Draft) {
+pub(crate) fn convert(draft: &mut Draft) {
     let state = draft.state();
     let upgraded = state.snapshots.values().filter_map(|row| {
-        let volumes = state.volumes_attached_before(row.vm, row.layer);
+        let volumes = state.volumes_where(row.vm, |attachment| attachment.since < row.layer);
         (!volumes.is_empty()).then(|| Snapshot { volumes, ..Snapshot::clone(row) })
     });
     upgraded.collect::<Vec<_>>().into_iter().for_each(|row| draft.put(row));
     for vm in draft.state().indexes.deleting_in_pools.clone() {
         instance::remove(draft, cleanup_instance_id(vm), RemovalProof::NeverCreated);
         draft.recheck(Recheck::Vm(vm));
+    }
+}
+
+/// Handles `VolumeCommand::Removed`, which names neither the host nor the place of the copies.
+pub(crate) fn copies_removed(draft: &mut Draft, copies: Vec<(DiskOwner, u64)>) {
+    for (owner, copy) in copies {
+        draft.add_effect(Effect::CopyRemoved(owner, copy, None));
+    }
+}
+
+/// Removes the instance of a deleted VM in a pool. Its host has reported a release, which removes the disks too, or a
+/// failure.
+pub(crate) fn record_absent(draft: &mut Draft, row: &Instance, report: &Report) {
+    if report.released {
+        draft.add_effect(Effect::DisksRemoved(row.vm));
+    } else if let Some(failure) = &report.failure {
+        draft.add_effect(Effect::StepFailed(row.vm, failure.message.clone()));
+    }
+    instance::remove(draft, row.id, RemovalProof::Absent);
+
+    // Its host cannot remove the disks. Let another host try.
+    if !report.released && draft.state().secondary_of(row.vm).is_none() {
+        place_cleanup_instance(draft, row.vm, Some(row.host));
     }
 }
 

@@ -1,6 +1,12 @@
 //! The layout that fingerprints of protocol 5 depend on. It is that of release a5b2af1b and must never change: a
 //! renamed type keeps its old name for serde, and fields and variants keep their order.
 
+use crate::{
+    Feature, State, codec,
+    event::Event,
+    fingerprint::{self, Format},
+};
+
 /// The variants of `Change` and `RowKey`, in the order of a5b2af1b.
 const RESOURCES: &[&str] = &[
     "Project",
@@ -88,7 +94,7 @@ const OPTIONAL_FIELDS: &[(&str, &[&str])] = &[
 ];
 
 /// The position of a variant, if it does not follow from the type's declaration.
-pub(super) fn position(of: &str, variant: &str) -> Option<u32> {
+pub(crate) fn position(of: &str, variant: &str) -> Option<u32> {
     if !matches!(of, "Change" | "RowKey") {
         return None;
     }
@@ -97,6 +103,16 @@ pub(super) fn position(of: &str, variant: &str) -> Option<u32> {
 }
 
 /// Whether a5b2af1b has this field in this type, and may leave it out.
-pub(super) fn has_optional_field(of: &str, field: &str) -> bool {
+pub(crate) fn has_optional_field(of: &str, field: &str) -> bool {
     OPTIONAL_FIELDS.iter().any(|(name, fields)| *name == of && fields.contains(&field))
+}
+
+/// Appends the bytes of an event that the history's hash covers. Protocol 4 has no fingerprints, and takes the stored
+/// form.
+pub(crate) fn append_event(state: &State, bytes: &mut Vec<u8>, event: &Event) {
+    if state.has(Feature::Fingerprints) {
+        fingerprint::append(bytes, event, Format::Protocol5);
+    } else {
+        codec::append(bytes, event);
+    }
 }
