@@ -1,8 +1,8 @@
 //! Data directories and backups that released programs wrote.
 //!
 //! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, 5 is a5b2af1b, 6 is
-//! 7dfe8d85 and 7 is 805f2c5b. The node got the rows listed below and was backed up. Then it was restarted, got the VM
-//! `late`, and was killed. Its keys are left out.
+//! 7dfe8d85, 7 is 805f2c5b and 8 is 907d1eed. The node got the rows listed below and was backed up. Then it was
+//! restarted, got the VM `late`, and was killed. Its keys are left out.
 
 use std::{fs::File, path::Path};
 
@@ -43,13 +43,24 @@ fn check_features_of_protocol_7(state: &State) {
     assert!(state.audit_head.number > 0);
 }
 
+fn check_features_of_protocol_8(state: &State) {
+    let vm = |name| state.vms.values().find(|vm| vm.name.as_str() == name).unwrap();
+    assert_eq!(vm("web").spec.disk_limits.iops, 500);
+    assert_eq!(vm("vault").spec.start_delay_s, 1);
+    assert_eq!(vm("moved").project.as_str(), "shop");
+
+    assert_eq!(state.receivers.len(), 1);
+    assert_eq!(state.pool_definitions.len(), 1);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn data_of_each_release_loads_completely() {
     // The protocol, and the sorted names in its backup: the credentials `admin` and `alice`, the VMs `db` and `web`,
     // the projects `default` and `shop`, the migration policy `night` and the image `tiny`. Protocol 5 adds the
     // snapshot `before` and the volume `data`. Protocol 6 adds the firewall `front`, the deleted VM `gone`, the
     // backup policy `hourly` and the network `inner`. Protocol 7 adds the credential `help` with a grant, the VM
-    // `train` with a device, and the encrypted VM `vault`.
+    // `train` with a device, and the encrypted VM `vault`. Protocol 8 has no `train`. It adds the VMs `asleep` and
+    // `moved`, and the deleted volume `scrap`.
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
@@ -61,6 +72,11 @@ async fn data_of_each_release_loads_completely() {
             7,
             "admin alice before data db:stopped default front gone help hourly inner night shop tiny train:running \
              vault:running web:running",
+        ),
+        (
+            8,
+            "admin alice asleep:suspended before data db:stopped default front gone help hourly inner moved:stopped \
+             night scrap shop tiny vault:running web:running",
         ),
     ] {
         let name = format!("tests/released/protocol-{protocol}.tar.zst");
@@ -79,9 +95,12 @@ async fn data_of_each_release_loads_completely() {
             saved
         );
 
-        if protocol == 7 {
-            check_features_of_protocol_7(&backup);
-            check_features_of_protocol_7(node.state());
+        for state in [&backup, node.state()] {
+            match protocol {
+                7 => check_features_of_protocol_7(state),
+                8 => check_features_of_protocol_8(state),
+                _ => {}
+            }
         }
     }
 }
