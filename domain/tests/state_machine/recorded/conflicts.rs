@@ -5,11 +5,14 @@
 
 use novacron_domain::conflicts::Act;
 
-const PROTOCOL_7: &str = include_str!("../../recorded/protocol-7-conflicts.txt");
+const RELEASED: [&str; 2] = [
+    include_str!("../../recorded/protocol-7-conflicts.txt"),
+    include_str!("../../recorded/protocol-8-conflicts.txt"),
+];
 
 #[test]
-fn conflicts_of_protocol_7_keep_their_order() {
-    for line in PROTOCOL_7.lines() {
+fn released_conflicts_keep_their_order() {
+    for line in RELEASED.into_iter().flat_map(str::lines) {
         let (name, released) = line.split_once(": ").unwrap();
         let released: Vec<&str> = released.split(' ').collect();
         let act = Act::ALL.into_iter().find(|act| format!("{act:?}") == name).expect(name);
@@ -24,7 +27,7 @@ fn conflicts_of_protocol_7_keep_their_order() {
 
         assert_eq!(
             current, released,
-            "{name}: nodes of protocol 7 could refuse it for another reason"
+            "{name}: nodes of a release could refuse it for another reason"
         );
     }
 }
