@@ -1,4 +1,4 @@
-//! Advice: changes that save money or relieve a host, and what they have saved. Since protocol 6.
+//! Advice: changes that save money or relieve a host, and what they have saved.
 //!
 //! ```text
 //!  Needs, prices ─► planner ─► Proposed ─► (Scheduled) ─► Applying ─► Applied ─► Undoing ─► Undone

@@ -142,7 +142,7 @@ pub enum Next {
     Return(Vec<VmId>),
 }
 
-/// A command about maintenance. Since protocol 7.
+/// A command about maintenance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum MaintenanceCommand {

@@ -1,5 +1,5 @@
 //! Recoveries: the VMs of lost hosts come back from their backups, on own hosts or on rented ones. A rehearsal does the
-//! same with copies, and removes them again. Since protocol 8.
+//! same with copies, and removes them again.
 //!
 //! The ticks take all steps, so neither a client nor a leader has to survive one. See
 //! docs/adr/0099-a-recovery-is-a-row-that-restores-vms-under-their-ids.md.

@@ -1,4 +1,4 @@
-//! Rented hosts: machines at a provider that run NovaCron, as [far](crate::node::Far) nodes. Since protocol 8.
+//! Rented hosts: machines at a provider that run NovaCron, as [far](crate::node::Far) nodes.
 //!
 //! The machine is an ordinary rented VM in a project of its own, so limits, budgets and bills need nothing new. One row
 //! ties that VM to the node which runs in it. See docs/adr/0098-a-rented-host-is-a-rented-vm-that-joins.md.

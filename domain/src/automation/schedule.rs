@@ -35,7 +35,7 @@ impl VmSchedule {
     }
 }
 
-/// A command for the schedules of VMs. Since protocol 6.
+/// A command for the schedules of VMs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum VmScheduleCommand {

@@ -1,4 +1,4 @@
-//! VM groups: a number of VMs from one template. Since protocol 6.
+//! VM groups: a number of VMs from one template.
 //!
 //! ```text
 //!  load, forecast, schedule ─► leader ─► Scale{desired, new ids} ─► step ─► new members, draining members

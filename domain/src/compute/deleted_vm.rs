@@ -1,4 +1,4 @@
-//! Deleted VMs whose disks are kept for a day, so that they can be undeleted. Since protocol 6.
+//! Deleted VMs whose disks are kept for a day, so that they can be undeleted.
 //!
 //! The deletion itself is the usual one, but the host retains the files. When the VM's row is deleted, a [`DeletedVm`]
 //! takes over its snapshots and the volumes that are deleted with it. It uses no name, quota or capacity.

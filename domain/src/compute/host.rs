@@ -110,7 +110,7 @@ pub struct Host {
     pub drain: Option<OperationId>,
     /// When the lease was granted: lease time (the cluster's clock), milliseconds.
     pub granted_ms: u64,
-    /// Notes for admins. Since protocol 6.
+    /// Notes for admins.
     pub description: String,
     /// Machine or zone.
     pub kind: Kind,

@@ -42,7 +42,7 @@ pub enum FileKind {
     Kernel,
     /// The kernel's initial file system.
     Initrd,
-    /// A CD or DVD. Since protocol 7.
+    /// A CD or DVD.
     Iso,
 }
 
@@ -90,13 +90,13 @@ pub struct Image {
     /// The nodes that hold a copy of every file.
     #[serde(default)]
     pub holders: BTreeSet<NodeId>,
-    /// The operating system on it, which clients propose for its VMs. Since protocol 7.
+    /// The operating system on it, which clients propose for its VMs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub os: Os,
-    /// Whether it stays only for those that use it already, and is deleted after the last of them. Since protocol 8.
+    /// Whether it stays only for those that use it already, and is deleted after the last of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retired: bool,
-    /// A retired copy of a VM stays at least until then: lease time, ms. 0 for other images. Since protocol 8.
+    /// A retired copy of a VM stays at least until then: lease time, ms. 0 for other images.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub kept_until_ms: u64,
     /// The entry that changed it last.

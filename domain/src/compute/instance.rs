@@ -237,32 +237,32 @@ pub struct Instance {
     /// a zone only once it is certain that no machine exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rental: Option<Arc<Rental>>,
-    /// The rental of a machine that was reported missing. It is restored if the machine reappears. Since protocol 6.
+    /// The rental of a machine that was reported missing. It is restored if the machine reappears.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_rental: Option<Arc<Rental>>,
-    /// The rented machine, once a driver has seen it. Since protocol 6.
+    /// The rented machine, once a driver has seen it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
     /// The other hosts on which its guest has run since it was started, latest first. They have the NAT state of its
-    /// older connections. Only for a VM on a network that spans hosts. Since protocol 6.
+    /// older connections. Only for a VM on a network that spans hosts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub came_from: Vec<HostId>,
-    /// The allowed addresses that its guest has announced, each with the entry that recorded it. Since protocol 6.
+    /// The allowed addresses that its guest has announced, each with the entry that recorded it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub claims: Vec<(Revision, Prefix)>,
-    /// The machine type and the CPU features of its guest's last start, unless they are the defaults. Since protocol 7.
+    /// The machine type and the CPU features of its guest's last start, unless they are the defaults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub platform: Option<Arc<Platform>>,
-    /// Whether its next start boots from the CD in the first drive. Since protocol 7.
+    /// Whether its next start boots from the CD in the first drive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub boots_from_cdrom: bool,
-    /// Set while its next action waits for an image, for disks or for a lock. Since protocol 8.
+    /// Set while its next action waits for an image, for disks or for a lock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Arc<Waiting>>,
-    /// The reason why its host cannot apply the guest's rate limits. Since protocol 8.
+    /// The reason why its host cannot apply the guest's rate limits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_limit_failure: Option<String>,
-    /// The NIC of its rented machine, if that is on a network. Since protocol 8.
+    /// The NIC of its rented machine, if that is on a network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tunnel: Option<Tunnel>,
     /// The entry that changed it last.

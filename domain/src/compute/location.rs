@@ -1,4 +1,4 @@
-//! Locations: places to which VMs can require a short round trip. Since protocol 6.
+//! Locations: places to which VMs can require a short round trip.
 //!
 //! Nodes measure or estimate the round trips and report them, so placement only compares stored numbers.
 

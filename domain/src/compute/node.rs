@@ -52,16 +52,16 @@ pub struct Node {
     /// Configured hosts that it does not drive, each with the reason.
     #[serde(rename = "hosts_not_taken_up", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refused_hosts: BTreeMap<Name, String>,
-    /// The lasting failures of its background work, as it reported last. Since protocol 8.
+    /// The lasting failures of its background work, as it reported last.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<NodeProblem>,
-    /// Whether its configuration names a maintenance program. Since protocol 7.
+    /// Whether its configuration names a maintenance program.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_maintenance_program: bool,
-    /// Set if it is far. Since protocol 8.
+    /// Set if it is far.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub far: Option<Far>,
-    /// If it is far: the backup stores that it could open at its last attempt. Since protocol 8.
+    /// If it is far: the backup stores that it could open at its last attempt.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub reached_stores: BTreeSet<Name>,
     /// Wall time when it joined, Unix milliseconds.

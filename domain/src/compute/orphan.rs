@@ -1,4 +1,4 @@
-//! Compares the storage with the state. Since protocol 8.
+//! Compares the storage with the state.
 //!
 //! After a restore or recovery the storage is newer than the state, so hosts list their disks before they use any:
 //!

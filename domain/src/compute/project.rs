@@ -56,28 +56,28 @@ pub struct Project {
     /// The entry that created it. Anything older belonged to an earlier project with the same name. Since protocol 5.
     #[serde(rename = "made", default, skip_serializing_if = "is_unknown")]
     pub created_revision: Revision,
-    /// The most that its rented machines may cost in a calendar month, millionths of the currency. Since protocol 6.
+    /// The most that its rented machines may cost in a calendar month, millionths of the currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub budget_micros: Option<u64>,
-    /// The label of VMs by which its bills are split. Since protocol 6.
+    /// The label of VMs by which its bills are split.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost_label: Option<LabelKey>,
-    /// Notes for its members. Since protocol 6.
+    /// Notes for its members.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
     /// Whether `nat` is a network that spans hosts for its new VMs. Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub nat_spans_hosts: bool,
-    /// Its rules for advice about its VMs. Since protocol 6.
+    /// Its rules for advice about its VMs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub advice: AdvicePolicy,
-    /// Whether its new VMs and volumes must be encrypted. Since protocol 7.
+    /// Whether its new VMs and volumes must be encrypted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_encryption: bool,
-    /// The most devices of each kind that its VMs may have; none of other kinds. Since protocol 7.
+    /// The most devices of each kind that its VMs may have; none of other kinds.
     #[serde(default, skip_serializing_if = "Counts::is_empty")]
     pub device_quota: Counts,
-    /// The highest rates of the disks of each of its VMs on own hosts. Since protocol 8.
+    /// The highest rates of the disks of each of its VMs on own hosts.
     #[serde(default, skip_serializing_if = "DiskLimits::is_unlimited")]
     pub disk_limits: DiskLimits,
     /// The entry that changed it last.

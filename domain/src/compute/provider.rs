@@ -68,14 +68,14 @@ pub struct Provider {
     /// The entry in which an admin last created or updated it. Doing so accepts the cloud's prices, however much they
     /// changed.
     pub updated: Revision,
-    /// The most that its machines may cost in a calendar month, millionths of the currency. Since protocol 6.
+    /// The most that its machines may cost in a calendar month, millionths of the currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub budget_micros: Option<u64>,
     /// Its options, such as a network or a proxy, by `NAME` or `REGION/NAME`. Only drivers interpret them, except for
-    /// [`ROUTED_OPTION`](crate::network::ROUTED_OPTION). Since protocol 6.
+    /// [`ROUTED_OPTION`](crate::network::ROUTED_OPTION).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, String>,
-    /// Whether an admin has allowed [rented hosts](crate::rented_host) there. Since protocol 8.
+    /// Whether an admin has allowed [rented hosts](crate::rented_host) there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub trusts_hosts: bool,
     /// The entry that changed it last.

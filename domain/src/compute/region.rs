@@ -21,13 +21,13 @@ pub struct Region {
     pub offers: Vec<Offer>,
     /// When the prices were set or read, Unix milliseconds.
     pub priced_wall_ms: u64,
-    /// Why the last attempt to read the machine types failed. Since protocol 6.
+    /// Why the last attempt to read the machine types failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The prices of disks, addresses and egress, and how machines are billed. Since protocol 6.
+    /// The prices of disks, addresses and egress, and how machines are billed.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub tariff: Tariff,
-    /// Why the last reading was held back until an admin confirms it. Since protocol 6.
+    /// Why the last reading was held back until an admin confirms it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub doubt: Option<String>,
     /// The entry that changed it last.
@@ -57,7 +57,7 @@ pub struct Offer {
     /// The list price of a spot machine, which the provider can preempt; 0 if this type has no spot offer.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub spot_price_micros_per_hour: u64,
-    /// The disk that comes with it, MiB. 0: it has none, or disks are independent of types. Since protocol 6.
+    /// The disk that comes with it, MiB. 0: it has none, or disks are independent of types.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub disk_mib: u32,
 }

@@ -46,7 +46,7 @@ pub struct RentalPolicy {
     /// Whether it is a spot machine: cheaper, but the provider can preempt it at any time.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub spot: bool,
-    /// Whether KVM must work in it. Since protocol 8.
+    /// Whether KVM must work in it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub nested: bool,
 }

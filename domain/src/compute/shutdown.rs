@@ -66,12 +66,12 @@ pub struct Shutdown {
     pub refusals: u32,
     /// The entry that changed it last.
     pub revision: Revision,
-    /// When it was last requested, Unix milliseconds. A node without hosts compares its boot with it. Since protocol 8.
+    /// When it was last requested, Unix milliseconds. A node without hosts compares its boot with it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_wall_ms: Option<u64>,
 }
 
-/// A command about the shutdown. Since protocol 7.
+/// A command about the shutdown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ShutdownCommand {

@@ -65,10 +65,10 @@ pub struct Snapshot {
     /// Whether it may be taken only with frozen file systems.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_freeze: bool,
-    /// The reason for which the cluster took it. `None`: a user did. Since protocol 6.
+    /// The reason for which the cluster took it. `None`: a user did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<Purpose>,
-    /// The id that it had in the cluster from which it came. Since protocol 6.
+    /// The id that it had in the cluster from which it came.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Digest>,
     /// The VM's spec at that time.
@@ -78,13 +78,13 @@ pub struct Snapshot {
     /// 6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<(VolumeId, Name)>,
-    /// Whether it was made for a layer that was found after a restore. Since protocol 8.
+    /// Whether it was made for a layer that was found after a restore.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_found: bool,
-    /// Its VM and volumes, as far as their disks were found without `layer` after a restore. Since protocol 8.
+    /// Its VM and volumes, as far as their disks were found without `layer` after a restore.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_from: Vec<DiskOwner>,
-    /// The memory that its guest had. Since protocol 8.
+    /// The memory that its guest had.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Memory>,
     /// Lease time (the cluster's clock) at which it is deleted, milliseconds; 0 for never. Applies only once the

@@ -1,4 +1,4 @@
-//! Territories: named sets of countries, for the placement rules of VMs. Since protocol 6.
+//! Territories: named sets of countries, for the placement rules of VMs.
 //!
 //! They are rows and not constants, so an upgrade never changes where a VM may run.
 

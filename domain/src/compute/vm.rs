@@ -157,10 +157,10 @@ pub struct Vm {
     pub reset: bool,
     /// Whether it is being deleted. Its phase then stays [`Phase::Deleting`].
     pub deleting: bool,
-    /// Set while it is being deleted, if it can be undeleted afterwards. Since protocol 6.
+    /// Set while it is being deleted, if it can be undeleted afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention: Option<Retention>,
-    /// The host that retains its files, from an undelete until its instance is prepared. Since protocol 6.
+    /// The host that retains its files, from an undelete until its instance is prepared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undeleted_on: Option<HostId>,
     /// Restarts of a crashing guest.
@@ -196,7 +196,7 @@ pub struct Vm {
     /// The allocated MAC addresses of its NICs; see [`Vm::nic_macs`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub macs: Vec<Mac>,
-    /// The addresses of its NICs on networks that span hosts, in the order of the NICs. Since protocol 6.
+    /// The addresses of its NICs on networks that span hosts, in the order of the NICs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<NicAddress>,
     /// Whether its guest always gets a cloud-init seed, even without user data. False for adopted VMs and those from
@@ -209,7 +209,7 @@ pub struct Vm {
     /// The pending rollback of its disks to a snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollback: Option<Rollback>,
-    /// The restore that writes its disks, or gives it new ones. Since protocol 6.
+    /// The restore that writes its disks, or gives it new ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Box<Restore>>,
     /// The snapshot of another VM from which it was cloned.
@@ -221,34 +221,34 @@ pub struct Vm {
     /// Whether its disks are not from its image. Read it through [`Vm::disk_origin`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
-    /// Whether its disks were filled from elsewhere, or began empty. Read it through [`Vm::disk_origin`]. Since protocol 6.
+    /// Whether its disks were filled from elsewhere, or began empty. Read it through [`Vm::disk_origin`].
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub restored: Restored,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiry_on_hold: bool,
-    /// The name that it was created with, if it has another one now. Since protocol 6.
+    /// The name that it was created with, if it has another one now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_name: Option<Name>,
-    /// The image of its last rebuild, if that is not `image`. Since protocol 6.
+    /// The image of its last rebuild, if that is not `image`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuilt_from: Option<ImageId>,
-    /// The rebuild that waits for its image. Since protocol 6.
+    /// The rebuild that waits for its image.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pending_rebuild: Option<Arc<PendingRebuild>>,
-    /// Its part in a VM group. Since protocol 6.
+    /// Its part in a VM group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<Box<Membership>>,
-    /// The times at which it is started and stopped. Since protocol 6.
+    /// The times at which it is started and stopped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Arc<VmSchedule>>,
-    /// Its part in migrations between clusters. Since protocol 6.
+    /// Its part in migrations between clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<Arc<Remote>>,
-    /// The label of the keys that its disk has brought along to a rented machine. Since protocol 8.
+    /// The label of the keys that its disk has brought along to a rented machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tunnel_keys: Option<Box<crate::network::KeyLabel>>,
-    /// The saved memory from which its next start continues the guest. Since protocol 8.
+    /// The saved memory from which its next start continues the guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wake: Option<Box<crate::snapshot::Wake>>,
     /// Why no host takes it, when none does.

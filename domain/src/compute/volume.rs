@@ -53,7 +53,7 @@ pub struct Attachment {
     /// The number of the disk change that detaches it, once that is requested.
     #[serde(rename = "leaves", default, skip_serializing_if = "Option::is_none")]
     pub detach_change: Option<u32>,
-    /// Whether it has another serial number here, because a volume of the VM has its own. Since protocol 7.
+    /// Whether it has another serial number here, because a volume of the VM has its own.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_renumbered: bool,
 }
@@ -84,7 +84,7 @@ pub struct Volume {
     /// The requested pool. `None`: the host of the first VM that it is attached to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
-    /// Whether it is encrypted. Since protocol 7.
+    /// Whether it is encrypted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encrypt: bool,
     /// Where its files are, once it has been attached.
@@ -93,7 +93,7 @@ pub struct Volume {
     /// The copies of its files.
     #[serde(default, skip_serializing_if = "Copies::is_default")]
     pub copies: Copies,
-    /// Its copy on the other host of a migration. Since protocol 6.
+    /// Its copy on the other host of a migration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_copy: Option<SecondCopy>,
     /// Whether its files were created. From then on hosts must find them, and never recreate them.
@@ -105,23 +105,22 @@ pub struct Volume {
     /// Whether it is deleted with the VM that has it.
     #[serde(rename = "goes_with_vm", default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_with_vm: bool,
-    /// Whether guests can only read it: it holds a disk of a backup. Since protocol 6.
+    /// Whether guests can only read it: it holds a disk of a backup.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub read_only: bool,
     /// Whether it was deleted. A host must still remove its files, now or at the end of its retention.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
-    /// Set if its files were kept at its deletion. It then uses no quota or capacity. Since protocol 8.
+    /// Set if its files were kept at its deletion. It then uses no quota or capacity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention: Option<Retention>,
     /// Whether its project was deleted while its files waited for removal. A new project of that name does not own it.
-    /// Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub project_deleted: bool,
-    /// The id from which a restored volume has its serial number. Since protocol 7.
+    /// The id from which a restored volume has its serial number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_id: Option<VolumeId>,
-    /// The VM in whose snapshot it holds the guest's memory. It is deleted with that snapshot. Since protocol 8.
+    /// The VM in whose snapshot it holds the guest's memory. It is deleted with that snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory_of: Option<VmId>,
     /// Wall time of creation, Unix milliseconds.

@@ -11,7 +11,7 @@ use crate::{
     scope::CommandScope,
 };
 
-/// A command with a condition on the row that it changes. It needs the same rights as without. Since protocol 7.
+/// A command with a condition on the row that it changes. It needs the same rights as without.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum Conditional {

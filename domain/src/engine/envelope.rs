@@ -43,7 +43,7 @@ pub struct Envelope {
     /// The request's trace context, if it is traced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
-    /// The call that has caused it, for the audit trail. Since protocol 7.
+    /// The call that has caused it, for the audit trail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Arc<Origin>>,
     /// The command to apply.

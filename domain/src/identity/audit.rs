@@ -42,9 +42,9 @@ pub enum Chain {
     Changes,
     /// The accesses and refusals that one node has served.
     Access(NodeId),
-    /// The changes since a restore or a recovery. Since protocol 8.
+    /// The changes since a restore or a recovery.
     BranchChanges(BranchId),
-    /// The accesses of a node that has joined since. Since protocol 8.
+    /// The accesses of a node that has joined since.
     BranchAccess(NodeId, BranchId),
 }
 
@@ -132,7 +132,7 @@ impl Mark {
     }
 }
 
-/// A node's report about the audit trail. Since protocol 7.
+/// A node's report about the audit trail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum AuditCommand {

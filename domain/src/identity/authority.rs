@@ -71,12 +71,12 @@ pub struct Rotation {
     pub finish_wall_ms: Option<u64>,
     /// The entry that changed it last.
     pub revision: Revision,
-    /// Set if a node's disk was stolen. Since protocol 8.
+    /// Set if a node's disk was stolen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub theft: Option<Theft>,
 }
 
-/// A command about the rotation. Since protocol 7.
+/// A command about the rotation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum RotationCommand {
@@ -86,7 +86,7 @@ pub enum RotationCommand {
         operation: OperationId,
         /// How long the clients have to get the new CA, milliseconds. `None`: until an admin resumes the operation.
         after_ms: Option<u64>,
-        /// Whether a node's disk was stolen. A rotation in progress is then taken over. Since protocol 8.
+        /// Whether a node's disk was stolen. A rotation in progress is then taken over.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         compromised: bool,
         /// With `compromised`: whether the caller's credential was created to replace an initial one, and stays valid.
@@ -107,7 +107,7 @@ pub enum RotationCommand {
     },
     /// A client with this credential, its own, has stored the new CA.
     Confirm(CredentialId),
-    /// After a theft: a client has shown the recovery key of the data key with this version. Since protocol 8.
+    /// After a theft: a client has shown the recovery key of the data key with this version.
     KeyShown(u32),
 }
 

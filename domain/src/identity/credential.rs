@@ -60,11 +60,11 @@ pub struct Credential {
     /// The node whose removal revokes it, if that node registered it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeId>,
-    /// The limit that narrows its role. Since protocol 6.
+    /// The limit that narrows its role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub only: Option<Only>,
     /// The end of its invitation, Unix milliseconds. Until that is accepted, the secret allows nothing else. 0: there is
-    /// none. Since protocol 8.
+    /// none.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub invited_until_wall_ms: u64,
     /// The entry that changed it last.
@@ -111,10 +111,10 @@ pub enum CredentialCommand {
         secret_sha256: Digest,
         /// Expiry: wall time, Unix milliseconds. 0: never.
         expires_wall_ms: u64,
-        /// See [`Credential::only`]. Since protocol 6.
+        /// See [`Credential::only`].
         #[serde(default, skip_serializing_if = "Option::is_none")]
         only: Option<Only>,
-        /// Whether the secret is only an invitation. Since protocol 8.
+        /// Whether the secret is only an invitation.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_invitation: bool,
     },
@@ -123,18 +123,18 @@ pub enum CredentialCommand {
         /// The credential.
         credential: CredentialId,
     },
-    /// Creates a credential for a user who signs in. Since protocol 5.
+    /// Creates a credential for a user who signs in.
     SignIn(Box<SignIn>),
-    /// Creates a short-lived admin credential for root on a node. Since protocol 5.
+    /// Creates a short-lived admin credential for root on a node.
     Emergency(Box<Emergency>),
-    /// Revokes the caller's own credential, which must come from a sign-in. Since protocol 5.
+    /// Revokes the caller's own credential, which must come from a sign-in.
     SignOut {
         /// The credential.
         credential: CredentialId,
     },
-    /// Creates an admin credential that lasts as long as the proposing node is a member. Since protocol 6.
+    /// Creates an admin credential that lasts as long as the proposing node is a member.
     ForNode(NodeCredential),
-    /// Replaces an invitation by the credential's secret. Since protocol 8.
+    /// Replaces an invitation by the credential's secret.
     AcceptInvitation {
         /// The credential.
         credential: CredentialId,

@@ -35,7 +35,7 @@ pub struct DataKey {
     #[serde(with = "serde_bytes")]
     pub by_recovery: Vec<u8>,
     /// The secret from which the keys of disks are derived. It outlives data keys. `None`: it is derived from this data
-    /// key, so every backup of the cluster has it. Since protocol 7.
+    /// key, so every backup of the cluster has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk_secret: Option<Sealed>,
     /// When it was created, Unix milliseconds.
@@ -56,13 +56,13 @@ pub struct Resealed {
     /// Client secrets of issuers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub issuers: BTreeMap<Name, Sealed>,
-    /// Passwords and credentials of backup stores. Since protocol 6.
+    /// Passwords and credentials of backup stores.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stores: BTreeMap<Name, Sealed>,
     /// See [`DataKey::disk_secret`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk_secret: Option<Sealed>,
-    /// URLs and passwords of receivers. Since protocol 8.
+    /// URLs and passwords of receivers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub receivers: BTreeMap<Name, Sealed>,
 }
@@ -124,7 +124,7 @@ impl fmt::Display for Owner<'_> {
     }
 }
 
-/// A command for the data key. Since protocol 5.
+/// A command for the data key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum DataKeyCommand {

@@ -61,7 +61,7 @@ impl Issuer {
     }
 }
 
-/// A command for issuers. Since protocol 5.
+/// A command for issuers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum IssuerCommand {

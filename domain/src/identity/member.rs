@@ -52,14 +52,14 @@ pub struct Member {
     pub key: MemberKey,
     /// The role in the key's scope.
     pub role: Role,
-    /// The grant that narrows the role. Since protocol 7.
+    /// The grant that narrows the role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grant: Option<Arc<Grant>>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// A command for members. Since protocol 5.
+/// A command for members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum MemberCommand {

@@ -46,7 +46,7 @@ impl Session {
     }
 }
 
-/// A command about a session. Only the session's own credential may send it. Since protocol 5.
+/// A command about a session. Only the session's own credential may send it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum SessionCommand {

@@ -1,4 +1,4 @@
-//! Costs: what VMs cost, and the budgets that limit what is rented. Since protocol 6.
+//! Costs: what VMs cost, and the budgets that limit what is rented.
 //!
 //! ```text
 //!  rented machine ─► Charge ── when it ends or its terms change ──► Bill ◄── each hour ── HostPrice of an own host

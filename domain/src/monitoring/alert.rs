@@ -142,17 +142,17 @@ pub enum Subject {
     Vm(VmId),
     /// A queue.
     Queue(Class),
-    /// A provider. Since protocol 5, like the signals about providers.
+    /// A provider.
     Provider(ProviderId),
-    /// A storage pool. Since protocol 5.
+    /// A storage pool.
     Pool(PoolId),
-    /// A project. Since protocol 6.
+    /// A project.
     Project(Name),
-    /// A backup store. Since protocol 6.
+    /// A backup store.
     Store(Name),
-    /// A credential. Since protocol 6.
+    /// A credential.
     Credential(CredentialId),
-    /// A VM group. Since protocol 6.
+    /// A VM group.
     VmGroup(VmGroupId),
 }
 

@@ -98,7 +98,7 @@ impl Receiver {
     }
 }
 
-/// A command for receivers. Since protocol 8.
+/// A command for receivers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ReceiverCommand {

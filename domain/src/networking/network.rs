@@ -1,4 +1,4 @@
-//! Networks that span hosts. Since protocol 6.
+//! Networks that span hosts.
 //!
 //! A network is a set of prefixes. The log gives each NIC an address, and each host computes its routes, firewalls and
 //! names from the state with [`plan`].

@@ -62,7 +62,7 @@ pub enum CopyState {
     Damaged,
     /// The leader is to remove it from the store.
     Deleting,
-    /// The store has lost it, although the cluster did not delete it. Since protocol 7.
+    /// The store has lost it, although the cluster did not delete it.
     Missing,
 }
 
@@ -95,7 +95,6 @@ pub struct Backup {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test: Option<BootTest>,
     /// Whether another cluster or an earlier project made it. It belongs to no project until an admin assigns it.
-    /// Since protocol 7.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_foreign: bool,
     /// The entry that changed it last.

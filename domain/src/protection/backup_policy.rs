@@ -46,7 +46,7 @@ pub struct BackupPolicy {
     pub since: Layer,
     /// When it was last set, Unix milliseconds.
     pub changed_wall_ms: u64,
-    /// The retention before it was last lowered. Since protocol 8.
+    /// The retention before it was last lowered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former: Option<FormerRetention>,
     /// The entry that changed it last.
@@ -84,10 +84,10 @@ pub struct Rules {
     /// Whether it keeps a replica on another host instead. Only the interval, the age and the bandwidth apply then.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replica: bool,
-    /// Whether it makes, tests and expires nothing for now. Since protocol 7.
+    /// Whether it makes, tests and expires nothing for now.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
-    /// The age of a deleted VM's newest backup at which all its backups expire, seconds. 0: never. Since protocol 7.
+    /// The age of a deleted VM's newest backup at which all its backups expire, seconds. 0: never.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub keep_deleted_s: u32,
 }
@@ -100,7 +100,7 @@ pub struct Hours {
     pub from: u16,
     /// The end, exclusive.
     pub until: u16,
-    /// The days on which it begins, as bits. The lowest is Monday. 0: every day. Since protocol 7.
+    /// The days on which it begins, as bits. The lowest is Monday. 0: every day.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub days: u8,
 }

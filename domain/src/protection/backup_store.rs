@@ -45,7 +45,7 @@ pub enum Job {
     Prune,
     /// Writes the cluster's state and its images to the store.
     ClusterBackup,
-    /// Extends the Object Lock of its files. Since protocol 8.
+    /// Extends the Object Lock of its files.
     Renew,
 }
 
@@ -101,16 +101,16 @@ pub struct BackupStore {
     pub failure: Option<String>,
     /// Its size when it was last measured.
     pub usage: Option<StoreUsage>,
-    /// The most uploads that run at once. 0: no limit. Since protocol 7.
+    /// The most uploads that run at once. 0: no limit.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub max_uploads: u32,
-    /// The facts that its jobs have found. Since protocol 7.
+    /// The facts that its jobs have found.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub records: Records,
-    /// The locks of its bucket, if the cluster renews them. Since protocol 8.
+    /// The locks of its bucket, if the cluster renews them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object_lock: Option<ObjectLock>,
-    /// Makes it read-only, with the files that its bucket had at this time, Unix milliseconds. Since protocol 8.
+    /// Makes it read-only, with the files that its bucket had at this time, Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub as_of_wall_ms: Option<u64>,
     /// Whether its backups are being taken out of the catalogue. The repository stays as it is.

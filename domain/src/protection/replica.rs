@@ -34,7 +34,7 @@ use crate::{
     vm::VmSpec,
 };
 
-/// The replication of one VM. The row outlives the VM until its files are removed. Since protocol 6.
+/// The replication of one VM. The row outlives the VM until its files are removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Replica {
@@ -74,10 +74,10 @@ pub struct Replica {
     pub unused: Vec<ReplicaCopy>,
     /// The entry that changed it last.
     pub revision: Revision,
-    /// Files of volumes that nothing uses any more, until their host has released them. Since protocol 7.
+    /// Files of volumes that nothing uses any more, until their host has released them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused_volumes: Vec<VolumeCopy>,
-    /// The host that the last failover has left, until there is a replica again. Since protocol 7.
+    /// The host that the last failover has left, until there is a replica again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub old_host: Option<HostId>,
 }
@@ -108,7 +108,7 @@ pub struct Checkpoint {
     pub taken: Moment,
     /// Whether the VM has been stopped or paused ever since, so that the checkpoint does not age.
     pub is_unchanged: bool,
-    /// The volumes that come with it. Since protocol 7.
+    /// The volumes that come with it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<ReplicaVolume>,
 }

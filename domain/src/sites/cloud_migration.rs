@@ -40,7 +40,7 @@ use crate::{
 /// The time in [`Step::Keep`] of a VM that only a user deletes, because an older disk of its guest was activated.
 pub const KEPT_FOR_EVER: u64 = u64::MAX;
 
-/// A migration to or from a cloud, until the VM that it has left behind is deleted. Since protocol 6.
+/// A migration to or from a cloud, until the VM that it has left behind is deleted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CloudMigration {
@@ -77,7 +77,7 @@ pub struct CloudMigration {
     /// The VMs that have or had the guest, also by other migrations. The last to get it comes first. Since protocol 8.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relatives: Vec<VmId>,
-    /// The NIC that the switch has given to the target. Since protocol 8.
+    /// The NIC that the switch has given to the target.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nic: Option<Arc<MovableNic>>,
     /// The entry that changed it last.
@@ -108,10 +108,10 @@ pub struct Options {
     pub bandwidth_mib_s: u32,
     /// The longest round after which the guest is shut down, milliseconds. The last round takes about as long.
     pub round_ms_max: u32,
-    /// Whether the rented target will boot by UEFI, if its provider reports that. Since protocol 7.
+    /// Whether the rented target will boot by UEFI, if its provider reports that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_target_uefi: Option<bool>,
-    /// Whether the target gets the source's NIC, instead of one on `nat`. Since protocol 8.
+    /// Whether the target gets the source's NIC, instead of one on `nat`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_nic: bool,
 }
@@ -179,7 +179,7 @@ pub struct BootDisk {
     pub size_bytes: u64,
     /// Whether the machine boots by UEFI.
     pub is_uefi: bool,
-    /// Whether the disk has a boot loader for the other firmware too. Since protocol 7.
+    /// Whether the disk has a boot loader for the other firmware too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_both_loaders: bool,
 }

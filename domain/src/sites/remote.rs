@@ -59,7 +59,7 @@ use crate::{
 /// The kind of provider that is another cluster.
 pub const CLUSTER_KIND: &str = "novacron";
 
-/// A VM's part in remote migrations and in its project's standby. Since protocol 6.
+/// A VM's part in remote migrations and in its project's standby.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Remote {
@@ -205,7 +205,7 @@ pub enum Content {
     Abandoned,
     /// The cluster was recovered or restored, and the VM may have been active in the lost part of the log.
     Unknown,
-    /// An importer writes them. Since protocol 8.
+    /// An importer writes them.
     Importing,
 }
 

@@ -55,7 +55,7 @@ use crate::{
 /// The label that leaves a VM out of its project's standby. Its value is the reason.
 pub const EXEMPT_LABEL: &str = "no-standby";
 
-/// A project's part in a standby. Since protocol 6.
+/// A project's part in a standby.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Standby {

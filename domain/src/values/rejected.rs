@@ -278,7 +278,7 @@ pub struct Rejected {
     /// The invalid fields, if any, all at once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub violations: Vec<Violation>,
-    /// The operation after whose end the same request may succeed. Since protocol 7.
+    /// The operation after whose end the same request may succeed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operation: Option<crate::id::OperationId>,
     /// Whether the obstacle is background work that ends by itself, such as a policy's snapshot. Only the node that has

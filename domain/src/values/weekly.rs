@@ -1,4 +1,4 @@
-//! Weekly schedules, for the counts of VM groups and for VMs that are off at certain times. Since protocol 6.
+//! Weekly schedules, for the counts of VM groups and for VMs that are off at certain times.
 //!
 //! Nodes' databases of time zones can differ, so no handler evaluates a schedule: the leader proposes the result.
 

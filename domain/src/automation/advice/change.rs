@@ -82,7 +82,7 @@ pub enum HostGoal {
     MakeRoom,
     /// The host is short of CPU, memory or disk.
     Relieve,
-    /// The host is short, and no migration helps. Only an admin can add a host. Since protocol 8.
+    /// The host is short, and no migration helps. Only an admin can add a host.
     AddHost,
 }
 

@@ -15,7 +15,7 @@ use crate::{
     vm::VmSpec,
 };
 
-/// A command for VM groups. `etag`, if given, must be [`VmGroup::etag`](super::VmGroup::etag). Since protocol 6.
+/// A command for VM groups. `etag`, if given, must be [`VmGroup::etag`](super::VmGroup::etag).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum VmGroupCommand {
@@ -43,7 +43,7 @@ pub enum VmGroupCommand {
         rules: Option<Arc<Rules>>,
         /// The revision the change is based on.
         etag: Option<Revision>,
-        /// When the members are replaced. Since protocol 7.
+        /// When the members are replaced.
         #[serde(default, skip_serializing_if = "crate::state::is_zero")]
         rollout: Rollout,
     },

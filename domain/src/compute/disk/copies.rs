@@ -37,7 +37,7 @@ pub struct DiskMove {
     /// Whether the host may already have pivoted to the new copy.
     #[serde(rename = "pivots", default, skip_serializing_if = "std::ops::Not::not")]
     pub may_pivot: bool,
-    /// Whether the copy is encrypted, while the original is not. Since protocol 7.
+    /// Whether the copy is encrypted, while the original is not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encrypts: bool,
 }
@@ -68,22 +68,22 @@ pub struct Copies {
     /// Unused copies that await removal.
     #[serde(rename = "left", skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<CopyLocation>,
-    /// Another system's images, of which the current copy's disks are clones. Since protocol 7.
+    /// Another system's images, of which the current copy's disks are clones.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imported: Vec<String>,
-    /// The images that a VM's further disks are copied from, until these exist. Since protocol 7.
+    /// The images that a VM's further disks are copied from, until these exist.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fill_from: Vec<Name>,
-    /// The layer that the latest rollback began, if the VM has a generation id. Since protocol 7.
+    /// The layer that the latest rollback began, if the VM has a generation id.
     #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub rolled_back: Layer,
-    /// The key of an adopted orphan, which may be that of an earlier owner. Since protocol 8.
+    /// The key of an adopted orphan, which may be that of an earlier owner.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<DiskKeyId>,
-    /// The layers of a volume that no snapshot is known for. They become snapshots of its next VM. Since protocol 8.
+    /// The layers of a volume that no snapshot is known for. They become snapshots of its next VM.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub found_layers: Vec<Layer>,
-    /// The user of the disks, if they were found open or a host has proved it. Since protocol 8.
+    /// The user of the disks, if they were found open or a host has proved it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub found_open: Option<Opener>,
 }

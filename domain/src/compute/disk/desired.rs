@@ -145,7 +145,7 @@ pub struct CloneSource {
     /// The number of the current copy of the source's disks.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub copy: u64,
-    /// The key of the source's disks, if they are encrypted. Since protocol 7.
+    /// The key of the source's disks, if they are encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<DiskKeyId>,
 }

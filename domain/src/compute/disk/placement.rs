@@ -68,7 +68,7 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
         .or_else(|| layer_refusal(state, vm, source?, host))
 }
 
-/// The VM's host, if it can send snapshots and volumes along with the guest. No host can before protocol 6.
+/// The VM's host, if it can send snapshots and volumes along with the guest.
 fn layer_source(state: &State, vm: &Vm) -> Option<HostId> {
     state.host_of(vm).filter(|host| host.supports(Capability::MigrateLayers)).map(|host| host.id)
 }

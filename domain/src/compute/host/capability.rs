@@ -50,20 +50,20 @@ pub enum Capability {
     Networks,
     /// Send and store replicas of disks, and start a VM from one.
     Replicas,
-    /// Replicate volumes, and take the blocks of a new replica from orphaned disks. Since protocol 7.
+    /// Replicate volumes, and take the blocks of a new replica from orphaned disks.
     ReplicaVolumes,
-    /// Encrypt disks. Since protocol 7.
+    /// Encrypt disks.
     Encryption,
     /// Give guests hardware version 2, the baseline CPU, CD drives, devices and what Windows needs, and fill their
-    /// further disks from images. Since protocol 7.
+    /// further disks from images.
     Hardware,
-    /// List the disks on the host and in its pools. Since protocol 8.
+    /// List the disks on the host and in its pools.
     ListDisks,
-    /// Limit the rates of disks, and of NICs on bridges and VLANs. Since protocol 8.
+    /// Limit the rates of disks, and of NICs on bridges and VLANs.
     RateLimits,
-    /// Give guests hardware version 3, and add vCPUs and memory while they run. Since protocol 8.
+    /// Give guests hardware version 3, and add vCPUs and memory while they run.
     Hotplug,
-    /// Save a guest's memory with a snapshot, and continue the guest from it. Since protocol 8.
+    /// Save a guest's memory with a snapshot, and continue the guest from it.
     SavedMemory,
 }
 

@@ -131,9 +131,9 @@ pub enum HostCommand {
         /// The host.
         host: HostId,
     },
-    /// Sets the label `country` of those of these zones that lack it. Since protocol 6.
+    /// Sets the label `country` of those of these zones that lack it.
     ZoneCountries(Vec<(HostId, String)>),
-    /// The lease holder's report of the opt-in capabilities that a host's driver has. Since protocol 6.
+    /// The lease holder's report of the opt-in capabilities that a host's driver has.
     OptIns {
         /// The host.
         host: HostId,
@@ -142,7 +142,7 @@ pub enum HostCommand {
         /// Capabilities that are not opt-in are ignored.
         has: BTreeSet<Capability>,
     },
-    /// The lease holder's report of a host's bridges. Since protocol 6.
+    /// The lease holder's report of a host's bridges.
     Bridges {
         /// The host.
         host: HostId,
@@ -151,16 +151,16 @@ pub enum HostCommand {
         /// `None` if its driver does not know them.
         bridges: Option<BTreeSet<BridgeName>>,
     },
-    /// Replaces the description of a host. Since protocol 6.
+    /// Replaces the description of a host.
     Describe {
         /// The host.
         host: HostId,
         /// Empty for none.
         description: String,
     },
-    /// Lets a host sleep, or wakes it. Since protocol 6.
+    /// Lets a host sleep, or wakes it.
     Power(HostId, PowerCommand),
-    /// The lease holder's report of the devices that a host offers to guests. Since protocol 7.
+    /// The lease holder's report of the devices that a host offers to guests.
     Devices {
         /// The host.
         host: HostId,

@@ -38,18 +38,17 @@ pub struct Machine {
     pub fencing: Fencing,
     /// The proof that its guests have ended, if it is lost and there is any.
     pub fencing_evidence: Option<Evidence>,
-    /// The setting `cpu-overcommit-percent`; `None` for 100. Since protocol 6.
+    /// The setting `cpu-overcommit-percent`; `None` for 100.
     pub cpu_overcommit_percent: Option<u64>,
-    /// The bridges that exist on it. `None` if its driver does not report them. Since protocol 6.
+    /// The bridges that exist on it. `None` if its driver does not report them.
     pub bridges: Option<BTreeSet<BridgeName>>,
-    /// Whether it sleeps, or could. Since protocol 6.
+    /// Whether it sleeps, or could.
     pub power: Power,
-    /// The devices that it offers to guests, by kind. Since protocol 7.
+    /// The devices that it offers to guests, by kind.
     pub devices: BTreeMap<Name, Stock>,
-    /// The comparison of its disks with the state, after a restore or recovery. Since protocol 8.
+    /// The comparison of its disks with the state, after a restore or recovery.
     pub comparison: Comparison,
-    /// Whether its node was far when a restore or recovery removed it. Its guests may have outlived the site. Since
-    /// protocol 8.
+    /// Whether its node was far when a restore or recovery removed it. Its guests may have outlived the site.
     pub was_far: bool,
 }
 

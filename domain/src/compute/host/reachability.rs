@@ -28,7 +28,7 @@ pub enum Status {
     Lost,
     /// A zone whose lease has expired. Its instances keep running, but no node manages them.
     Unattended,
-    /// An empty machine that has given up its lease in order to power off. Since protocol 6.
+    /// An empty machine that has given up its lease in order to power off.
     Asleep,
 }
 

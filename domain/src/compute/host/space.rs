@@ -65,7 +65,7 @@ pub struct DiskUsage {
     /// The file systems of its pools.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pools: BTreeMap<PoolId, FileSystemUsage>,
-    /// Its pools as this host sees them. A missing one is a directory that responds. Since protocol 7.
+    /// Its pools as this host sees them. A missing one is a directory that responds.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub states: BTreeMap<PoolId, PoolState>,
 }

@@ -56,7 +56,7 @@ pub struct Backoff {
 /// The key in [`Zone::backoffs`] whose back-off applies to every machine type.
 const ALL_TYPES: &str = "all types";
 
-/// The cause of a provider's refusal, if it is not the machine type. Since protocol 6.
+/// The cause of a provider's refusal, if it is not the machine type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shortage {

@@ -24,7 +24,7 @@ pub enum ImageCommand {
         image: ImageId,
         /// The new image's name.
         name: Name,
-        /// See [`Image::project`]. Since protocol 5.
+        /// See [`Image::project`].
         #[serde(default, skip_serializing_if = "Option::is_none")]
         project: Option<Name>,
         /// The files that make up the image.
@@ -36,7 +36,7 @@ pub enum ImageCommand {
         origin: String,
         /// The node that holds the files; needed when there are any.
         holder: Option<NodeId>,
-        /// See [`Image::os`]. Since protocol 7.
+        /// See [`Image::os`].
         #[serde(default, skip_serializing_if = "crate::state::is_zero")]
         os: Os,
     },
@@ -57,7 +57,7 @@ pub enum ImageCommand {
         /// The image.
         image: ImageId,
     },
-    /// Deletes an image once nothing needs it. Until then it is retired. Since protocol 8.
+    /// Deletes an image once nothing needs it. Until then it is retired.
     Retire {
         /// The image.
         image: ImageId,

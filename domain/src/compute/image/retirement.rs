@@ -1,4 +1,4 @@
-//! Retired images. Since protocol 8.
+//! Retired images.
 //!
 //! An image in use cannot be deleted. A retired one keeps its name and serves those that use it already, including
 //! their clones, restores and new group members. Users cannot choose it, and it is deleted when nothing needs it.

@@ -28,7 +28,7 @@ pub enum InstanceCommand {
     /// Reports the IP addresses of a node's guests.
     #[serde(rename = "Reached")]
     Addresses(Vec<AddressReport>),
-    /// Reports instances that hosts found after a restore, and that the state has on other hosts. Since protocol 6.
+    /// Reports instances that hosts found after a restore, and that the state has on other hosts.
     #[serde(rename = "Found")]
     ClaimStrays(Vec<StrayReport>),
 }

@@ -276,7 +276,8 @@ impl State {
         })
     }
 
-    /// Whether the VM's active instance is on a lost host. Always false in protocol 4.
+    /// Whether the VM's active instance is on a lost host. Always false in protocol 4, whose recorded test
+    /// histories follow the next actions.
     fn is_active_lost(&self, vm: VmId) -> bool {
         self.has(Feature::KeptSources)
             && self.instance_of(vm).is_some_and(|active| !self.is_state_known(active))

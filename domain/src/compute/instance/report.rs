@@ -33,7 +33,7 @@ pub enum EndReason {
     /// It was sent to another host, and has not executed here since its copy was complete. A missing process does not
     /// prove this: the guest may have resumed after the copy.
     Migrated,
-    /// Another cluster has its complete state, and it was ended here before it could resume. Since protocol 6.
+    /// Another cluster has its complete state, and it was ended here before it could resume.
     HandedOver,
 }
 
@@ -133,19 +133,19 @@ pub struct Report {
     /// Set if the machine was preempted. If the VM may be recreated elsewhere, this is the id for that operation.
     #[serde(rename = "taken_back", default, skip_serializing_if = "Option::is_none")]
     pub preempted: Option<OperationId>,
-    /// The rented machine that the driver observed. Since protocol 6.
+    /// The rented machine that the driver observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
-    /// The cause of the provider's refusal, if it is not the machine type. Since protocol 6.
+    /// The cause of the provider's refusal, if it is not the machine type.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
-    /// Whether nothing was observed, and the report only carries a provider's reason for a retry. Since protocol 6.
+    /// Whether nothing was observed, and the report only carries a provider's reason for a retry.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unobserved: bool,
-    /// Set if the action waits. The report then has no observation. Since protocol 8.
+    /// Set if the action waits. The report then has no observation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub awaited: Option<Arc<Awaited>>,
-    /// A change of [`Instance::rate_limit_failure`]. The report then has no observation. Since protocol 8.
+    /// A change of [`Instance::rate_limit_failure`]. The report then has no observation.
     #[serde(default, skip_serializing_if = "Patch::is_keep")]
     pub rate_limit_failure: Patch<String>,
 }

@@ -1,4 +1,4 @@
-//! Waits of an action for an image, for disks or for a lock. Since protocol 8.
+//! Waits of an action for an image, for disks or for a lock.
 //!
 //! A wait is not a failure: it uses up no retry, and rolls nothing back. Each report of progress restarts the deadline
 //! of the VM's operation, so only work that has stalled misses it.

@@ -26,14 +26,14 @@ pub enum NodeCommand {
         /// The node.
         node: NodeId,
     },
-    /// Make a node far or near, or change the work that a far one takes. Since protocol 8.
+    /// Make a node far or near, or change the work that a far one takes.
     SetFar {
         /// The node.
         node: NodeId,
         /// `None` makes it near.
         far: Option<Far>,
     },
-    /// A far node's report of the backup stores that it can open. Since protocol 8.
+    /// A far node's report of the backup stores that it can open.
     ReachedStores(BTreeSet<Name>),
 }
 
@@ -55,7 +55,7 @@ pub struct Join {
     pub key_sha256: Digest,
     /// The newest protocol version it understands.
     pub protocol_max: u32,
-    /// Set if it is far. Since protocol 8.
+    /// Set if it is far.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub far: Option<Far>,
 }
@@ -77,10 +77,10 @@ pub struct HealthReport {
     pub peer_address: String,
     /// Where clients reach it.
     pub api_address: String,
-    /// See [`Node::refused_hosts`](super::Node::refused_hosts). Since protocol 5.
+    /// See [`Node::refused_hosts`](super::Node::refused_hosts).
     #[serde(rename = "hosts_not_taken_up", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refused_hosts: BTreeMap<Name, String>,
-    /// See [`Node::problems`](super::Node::problems). Since protocol 8.
+    /// See [`Node::problems`](super::Node::problems).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<NodeProblem>,
 }

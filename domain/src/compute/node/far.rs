@@ -1,5 +1,4 @@
-//! Far nodes: machines behind a line that may be slow or cut, such as a branch office or a dedicated server. Since
-//! protocol 8.
+//! Far nodes: machines behind a line that may be slow or cut, such as a branch office or a dedicated server.
 //!
 //! The site relies on them for nothing, and they do not rely on the line. So a far node has no vote, and its hosts have
 //! no [fencing](crate::host::Fencing) of their own. See docs/adr/0097-a-far-node-is-a-learner-without-self-fencing.md.

@@ -181,7 +181,7 @@ pub struct Migration {
     /// The host to which the guest is migrating back, because it did not respond on the target.
     #[serde(rename = "way_back", default, skip_serializing_if = "Option::is_none")]
     pub back_to: Option<HostId>,
-    /// Whether its rollback has missed a deadline. Since protocol 7.
+    /// Whether its rollback has missed a deadline.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_overdue: bool,
 }

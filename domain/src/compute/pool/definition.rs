@@ -36,7 +36,7 @@ pub struct PoolDefinition {
     pub revision: Revision,
 }
 
-/// A command for pools. Since protocol 8.
+/// A command for pools.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum PoolCommand {

@@ -25,7 +25,7 @@ pub enum ProjectCommand {
         /// The new project's name, unique in the cluster.
         name: Name,
     },
-    /// Change what it may use. Fields that are `None` stay unchanged. Since protocol 5.
+    /// Change what it may use. Fields that are `None` stay unchanged.
     Update {
         /// The project's name.
         name: Name,

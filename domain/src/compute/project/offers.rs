@@ -36,10 +36,10 @@ pub struct Offers {
     /// Providers that machines may be rented from, and for how much.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub providers: BTreeMap<Name, Allowance>,
-    /// The regions to which some of these providers are limited; see [`State::is_region_offered`]. Since protocol 7.
+    /// The regions to which some of these providers are limited; see [`State::is_region_offered`].
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub regions: BTreeMap<Name, BTreeSet<String>>,
-    /// The only ports of the hosts that may be published. `None`: any. Since protocol 7.
+    /// The only ports of the hosts that may be published. `None`: any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ports: Option<BTreeSet<Ports>>,
 }

@@ -33,7 +33,7 @@ pub struct Quota {
     /// Unfinished operations.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operations: Option<u64>,
-    /// Snapshots that users have taken. Since protocol 7.
+    /// Snapshots that users have taken.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshots: Option<u64>,
 }

@@ -41,7 +41,7 @@ pub struct RegionChange {
     pub removed: BTreeSet<String>,
 }
 
-/// A command about a provider. Since protocol 5, unless a variant says otherwise.
+/// A command about a provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ProviderCommand {
@@ -83,7 +83,7 @@ pub enum ProviderCommand {
         /// Replaces all of [`Provider::options`](super::Provider::options).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         options: Option<BTreeMap<String, String>>,
-        /// Adds or removes regions. Since protocol 8.
+        /// Adds or removes regions.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         regions: Option<Box<RegionChange>>,
     },
@@ -134,7 +134,7 @@ pub enum ProviderCommand {
     Delete {
         /// The provider.
         provider: ProviderId,
-        /// Whether to forget machines that are not released yet. Since protocol 6; before it they are always forgotten.
+        /// Whether to forget machines that are not released yet. Protocol 5 always forgets them.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         abandon: bool,
     },
@@ -160,7 +160,7 @@ pub enum ProviderCommand {
         #[serde(rename = "why")]
         reason: Option<String>,
     },
-    /// The machine types of a region cannot be read. Since protocol 6.
+    /// The machine types of a region cannot be read.
     OffersFailed {
         /// The provider.
         provider: ProviderId,
@@ -170,7 +170,7 @@ pub enum ProviderCommand {
         #[serde(rename = "why")]
         reason: String,
     },
-    /// A reading of a region's prices differs so much that it was held back. Since protocol 6.
+    /// A reading of a region's prices differs so much that it was held back.
     OffersDoubted {
         /// The provider.
         provider: ProviderId,
@@ -179,7 +179,7 @@ pub enum ProviderCommand {
         /// See [`Region::doubt`](crate::region::Region::doubt).
         reason: String,
     },
-    /// Override the price of disks, addresses or egress in all regions. Since protocol 6.
+    /// Override the price of disks, addresses or egress in all regions.
     SetExtraPrice {
         /// The provider.
         provider: ProviderId,
@@ -188,7 +188,7 @@ pub enum ProviderCommand {
         /// Millionths of the cluster's currency; 0 makes it free. `None` restores the list prices.
         micros: Option<u64>,
     },
-    /// Allow or forbid further rented hosts. Since protocol 8.
+    /// Allow or forbid further rented hosts.
     TrustHosts {
         /// The provider.
         provider: ProviderId,

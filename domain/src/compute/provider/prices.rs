@@ -19,7 +19,7 @@ pub struct Prices {
     #[serde(rename = "set", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub overrides: BTreeMap<String, BTreeMap<String, u64>>,
     /// The prices of disks, addresses and egress in all regions, millionths of the currency. No percentage is added to
-    /// them. Since protocol 6.
+    /// them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub extras: BTreeMap<Extra, u64>,
 }

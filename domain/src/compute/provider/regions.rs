@@ -1,4 +1,4 @@
-//! Adds regions to a provider, and removes them. Since protocol 8.
+//! Adds regions to a provider, and removes them.
 
 use std::collections::BTreeSet;
 

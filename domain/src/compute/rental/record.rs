@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Rental;
 use crate::{Fence, State, host::Host, instance::Instance, vm::Vm};
 
-/// A rented machine as its driver saw it last. Since protocol 6.
+/// A rented machine as its driver saw it last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MachineRecord {

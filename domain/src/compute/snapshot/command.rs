@@ -13,7 +13,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about a snapshot. Since protocol 5.
+/// A command about a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum SnapshotCommand {
@@ -44,16 +44,16 @@ pub enum SnapshotCommand {
         /// The operation's id.
         operation: OperationId,
     },
-    /// Take the snapshot that the VM's policy wants. Since protocol 6.
+    /// Take the snapshot that the VM's policy wants.
     CreateByPolicy {
         /// The VM.
         vm: VmId,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Delete snapshots that their policies no longer keep. Since protocol 6.
+    /// Delete snapshots that their policies no longer keep.
     Expire(Vec<SnapshotKey>),
-    /// Take a snapshot with the guest's memory. This and the following commands exist since protocol 8.
+    /// Take a snapshot with the guest's memory.
     CreateWithMemory {
         /// The VM.
         vm: VmId,

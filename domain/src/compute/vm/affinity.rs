@@ -53,16 +53,16 @@ pub struct PlacementRules {
     pub domain: Option<LabelKey>,
     /// How the suitable hosts are ranked.
     pub scoring: Scoring,
-    /// The countries (`DE`) and territories (`eu`) that it and its disks may be in. Empty: anywhere. Since protocol 6.
+    /// The countries (`DE`) and territories (`eu`) that it and its disks may be in. Empty: anywhere.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub countries: BTreeSet<String>,
-    /// Agreements, such as `hipaa`: its host's label of each name must be a date that has not passed. Since protocol 6.
+    /// Agreements, such as `hipaa`: its host's label of each name must be a date that has not passed.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub attested: BTreeSet<Name>,
-    /// The longest round trip from its host to each of these locations, milliseconds. Since protocol 6.
+    /// The longest round trip from its host to each of these locations, milliseconds.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub latency_ms: BTreeMap<Name, u32>,
-    /// Soft anti-affinity: suitable hosts whose domain has the fewest VMs with these labels come first. Since protocol 6.
+    /// Soft anti-affinity: suitable hosts whose domain has the fewest VMs with these labels come first.
     #[serde(skip_serializing_if = "Labels::is_empty")]
     pub prefer_apart_from: Labels,
 }

@@ -36,7 +36,7 @@ pub enum BatchAction {
     Migrate,
     /// See [`VmCommand::Delete`].
     Delete,
-    /// A [`VmCommand::Delete`] that cannot be undone. Since protocol 6.
+    /// A [`VmCommand::Delete`] that cannot be undone.
     DeleteNow,
 }
 

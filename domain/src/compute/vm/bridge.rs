@@ -43,12 +43,6 @@ impl BridgeName {
     pub fn as_str(&self) -> &str {
         &self.0
     }
-
-    /// Whether nodes and drivers from before protocol 6 cannot read it.
-    #[must_use]
-    pub fn needs_protocol_6(&self) -> bool {
-        Name::new(&self.0).is_err()
-    }
 }
 
 impl From<Name> for BridgeName {
@@ -78,8 +72,8 @@ pub(super) fn bridge_refusal<'a>(
 ) -> Option<String> {
     let mut wanted = nics.into_iter().filter_map(Nic::bridge);
     let Some(known) = host.bridges() else {
-        let name =
-            wanted.find(|name| name.needs_protocol_6() && host.driver.as_str() == "libvirt")?;
+        let is_libvirt = host.driver.as_str() == "libvirt";
+        let name = wanted.find(|name| is_libvirt && Name::new(name.as_str()).is_err())?;
         return Some(format!("with a driver that is too old for bridge {name}"));
     };
     let missing = wanted.find(|name| !known.contains(*name))?;

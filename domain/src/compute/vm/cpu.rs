@@ -29,19 +29,19 @@ pub struct Cpus {
     pub own: String,
     /// The levels and models that it can run.
     pub models: BTreeSet<String>,
-    /// The vendor and all features of the host's own CPU. Empty: unknown. Since protocol 7.
+    /// The vendor and all features of the host's own CPU. Empty: unknown.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub features: BTreeSet<String>,
-    /// Most vCPUs of one guest. 0: no limit is known. Since protocol 7.
+    /// Most vCPUs of one guest. 0: no limit is known.
     #[serde(skip_serializing_if = "is_default")]
     pub vcpus_max: u32,
-    /// The memory that the hypervisor needs for each guest in addition to the guest's own, MiB. Since protocol 7.
+    /// The memory that the hypervisor needs for each guest in addition to the guest's own, MiB.
     #[serde(skip_serializing_if = "is_default")]
     pub overhead_mib: u32,
-    /// The machine types that its hypervisor has. Since protocol 7.
+    /// The machine types that its hypervisor has.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub machine_types: BTreeSet<String>,
-    /// Whether its hypervisor can miss writes to a guest's memory while it sends the guest. Since protocol 8.
+    /// Whether its hypervisor can miss writes to a guest's memory while it sends the guest.
     #[serde(skip_serializing_if = "is_default")]
     pub loses_writes: bool,
 }
@@ -58,7 +58,7 @@ impl Cpus {
         loses_writes: false,
     };
 
-    /// Whether the host reported nothing, as an older driver does.
+    /// Whether the host reported nothing, since its driver does not know its CPUs.
     #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.own.is_empty() && self.models.is_empty()

@@ -1,4 +1,4 @@
-//! Demands: a VM's rules for the country, the agreements and the round trips of its host. Since protocol 6.
+//! Demands: a VM's rules for the country, the agreements and the round trips of its host.
 //!
 //! They are checked whenever a VM or its disks go somewhere. A VM that no longer fits stays, and counts as misplaced.
 //!

@@ -1,4 +1,4 @@
-//! Expiry: a VM with an end is deleted when that time has come. Since protocol 6.
+//! Expiry: a VM with an end is deleted when that time has come.
 //!
 //! A recovery or restore puts every end on hold, because it may have been extended after the state was saved. Such a
 //! VM stays until a user deletes it or gives it another end.

@@ -15,7 +15,7 @@ pub struct Restarts {
     pub not_before_ms: u64,
     /// Lease time of the last start, milliseconds.
     pub started_ms: u64,
-    /// The change count whose report confirms that no cancelled start is in flight, or 0. Since protocol 8.
+    /// The change count whose report confirms that no cancelled start is in flight, or 0.
     #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub confirming_change: u32,
 }

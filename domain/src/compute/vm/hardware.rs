@@ -30,7 +30,7 @@ pub enum HardwareVersion {
     /// Cores instead of sockets, direct I/O on its own thread, a queue for each vCPU, and firmware state that follows
     /// the disks.
     V2 = 2,
-    /// Room for more vCPUs and memory while the guest runs, and sockets again. Since protocol 8.
+    /// Room for more vCPUs and memory while the guest runs, and sockets again.
     V3 = 3,
 }
 
@@ -147,7 +147,7 @@ impl State {
     }
 }
 
-/// Default values are not serialized, because older nodes and drivers do not know these fields.
+/// Default values are not serialized, so that a row keeps the bytes and the hash that it had without these fields.
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -15,11 +15,11 @@ pub enum Network {
     Nat,
     /// A bridge that the host's administrator created.
     Bridge(BridgeName),
-    /// Another [network](crate::network::Network) of the VM's project. Since protocol 6.
+    /// Another [network](crate::network::Network) of the VM's project.
     Named(Name),
 }
 
-/// A network interface of a VM. All fields but `network` need protocol 6.
+/// A network interface of a VM.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Nic {

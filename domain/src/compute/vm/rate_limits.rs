@@ -1,7 +1,7 @@
 //! The rate limits that a VM's driver enforces: those of its disks, and of its NICs on bridges and VLANs.
 //!
 //! They follow from the VM's spec and its project, and are stored nowhere else. So a project's maximum holds for each of
-//! its VMs, however that was created. Since protocol 8.
+//! its VMs, however that was created.
 
 use std::collections::BTreeMap;
 

@@ -12,7 +12,7 @@ use crate::id::VmId;
 pub enum Restored {
     /// Its guest knows it by its own id.
     Flag(bool),
-    /// It is restored, and its guest knows it by the id of this earlier VM. Since protocol 7.
+    /// It is restored, and its guest knows it by the id of this earlier VM.
     As(VmId),
 }
 

@@ -97,7 +97,7 @@ pub struct VmSpec {
     /// The pool that holds its disks; `None` for disks on its host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
-    /// Whether its own disks are encrypted. Since protocol 7.
+    /// Whether its own disks are encrypted.
     #[serde(default, skip_serializing_if = "is_default")]
     pub encrypt: bool,
     /// Its NICs; empty for a VM without a network.
@@ -152,16 +152,16 @@ pub struct VmSpec {
     /// Limits on the machine that is rented when the cluster's own hosts are full. `None`: never rent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rent: Option<RentalPolicy>,
-    /// When the VM expires and is deleted, Unix milliseconds. Volumes are kept. Since protocol 6.
+    /// When the VM expires and is deleted, Unix milliseconds. Volumes are kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_wall_ms: Option<u64>,
-    /// Notes for users. Drivers never get them. Since protocol 6.
+    /// Notes for users. Drivers never get them.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
-    /// The ports of every host that lead to it. Drivers never get them. Since protocol 6.
+    /// The ports of every host that lead to it. Drivers never get them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub publish: BTreeSet<Publish>,
-    /// The generation of its virtual hardware. This and the following fields exist since protocol 7.
+    /// The generation of its virtual hardware.
     #[serde(default, skip_serializing_if = "is_default")]
     pub hardware_version: HardwareVersion,
     /// QEMU's machine type, such as `pc-q35-7.2`. Empty: chosen at each start, or once for Windows.
@@ -182,11 +182,11 @@ pub struct VmSpec {
     /// The number of its host's devices that it gets, by kind.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub devices: BTreeMap<Name, u32>,
-    /// The rate limits of its disks and volumes. Its project's maximum also applies. Since protocol 8.
+    /// The rate limits of its disks and volumes. Its project's maximum also applies.
     #[serde(default, skip_serializing_if = "DiskLimits::is_unlimited")]
     pub disk_limits: DiskLimits,
     /// Each start waits until the VMs in `failover_after` have run for this many seconds. 0: it does not wait for
-    /// them. Since protocol 8.
+    /// them.
     #[serde(default, skip_serializing_if = "is_default")]
     pub start_delay_s: u32,
 }

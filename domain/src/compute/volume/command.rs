@@ -14,7 +14,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about a volume, or a host's report about disk files. Since protocol 5.
+/// A command about a volume, or a host's report about disk files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum VolumeCommand {
@@ -33,7 +33,7 @@ pub enum VolumeCommand {
         /// Whether it is deleted with the VM that has it.
         #[serde(rename = "goes_with_vm")]
         delete_with_vm: bool,
-        /// Whether it is encrypted. Since protocol 7.
+        /// Whether it is encrypted.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypt: bool,
     },
@@ -78,7 +78,7 @@ pub enum VolumeCommand {
         volume: VolumeId,
         /// The target pool; `None` for the host.
         pool: Option<Name>,
-        /// Whether to encrypt it. It may then stay where it is. Since protocol 7.
+        /// Whether to encrypt it. It may then stay where it is.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypt: bool,
         /// The operation's id.
@@ -96,7 +96,7 @@ pub enum VolumeCommand {
     },
     /// Hosts have removed these copies. [`VolumeCommand::FilesRemoved`] replaces it from protocol 6 on.
     Removed(Vec<(DiskOwner, u64)>),
-    /// A host has removed these files. Since protocol 6.
+    /// A host has removed these files.
     FilesRemoved {
         /// The host.
         host: HostId,
@@ -105,33 +105,33 @@ pub enum VolumeCommand {
         /// The files: on that host, or in the pools that they name.
         files: Vec<DiskFiles>,
     },
-    /// A host has failed to remove the disks of a deleted VM. Since protocol 6.
+    /// A host has failed to remove the disks of a deleted VM.
     RemovalFailed {
         /// The VM. The failure counts against its operation.
         vm: VmId,
         /// The driver's message.
         message: String,
     },
-    /// Delete a volume, and keep its files for a day. Since protocol 8.
+    /// Delete a volume, and keep its files for a day.
     SoftDelete {
         /// The volume.
         volume: VolumeId,
         /// The revision that the decision is based on.
         etag: Option<Revision>,
     },
-    /// Bring a deleted volume back. Since protocol 8.
+    /// Bring a deleted volume back.
     Undelete {
         /// The volume.
         volume: VolumeId,
         /// A new name. `None`: its old one.
         name: Option<Name>,
     },
-    /// Remove the files of a deleted volume now. Since protocol 8.
+    /// Remove the files of a deleted volume now.
     Purge {
         /// The volume.
         volume: VolumeId,
     },
-    /// Give a volume another name. Since protocol 8.
+    /// Give a volume another name.
     Rename {
         /// The volume.
         volume: VolumeId,

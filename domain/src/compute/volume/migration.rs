@@ -1,4 +1,4 @@
-//! Volumes on a host migrate with their VM. Since protocol 6.
+//! Volumes on a host migrate with their VM.
 //!
 //! ```text
 //!  target is reserved ──► the second copy is on the target ──► rolled back: it goes with the target's instance

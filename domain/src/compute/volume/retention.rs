@@ -1,4 +1,4 @@
-//! Deleted volumes whose files are kept for a day, so that they can be undeleted. Since protocol 8.
+//! Deleted volumes whose files are kept for a day, so that they can be undeleted.
 //!
 //! The row stays, marked as deleting, but its current copy is not listed for removal until it is purged. Expiry and
 //! space are handled together with those of [deleted VMs](crate::deleted_vm).

@@ -36,7 +36,7 @@ impl fmt::Display for BranchId {
     }
 }
 
-/// A restore or a recovery. Since protocol 8.
+/// A restore or a recovery.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Branch {

@@ -23,7 +23,7 @@ pub enum Only {
     /// Posting the load of the VM group with this name in the credential's project. [`State::rights_of`] refuses such
     /// a credential, so every other call is closed to it.
     Load(Name),
-    /// The actions of a grant. Since protocol 7.
+    /// The actions of a grant.
     Vms(Arc<Grant>),
 }
 

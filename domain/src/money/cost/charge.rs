@@ -46,7 +46,7 @@ pub struct Charge {
     pub stopped_is_free: Option<bool>,
     /// The entry that changed it last.
     pub revision: Revision,
-    /// The VM's group, which gets the money when the machine ends. Since protocol 7.
+    /// The VM's group, which gets the money when the machine ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<VmGroupId>,
 }

@@ -1,4 +1,4 @@
-//! Holds: money that stays taken between a machine and its successor. Since protocol 7.
+//! Holds: money that stays taken between a machine and its successor.
 //!
 //! A hold is a charge without a machine. It begins when a VM loses its machine, or a group loses a machine of its
 //! minimum. The next such machine takes it over. So a hold never takes more than the budgets have granted.

@@ -32,7 +32,7 @@ pub struct HostPrice {
     pub monthly_micros: u64,
     /// The entry that changed it last.
     pub revision: Revision,
-    /// Whether the host has been asleep since it was last billed, and so draws no power. Since protocol 7.
+    /// Whether the host has been asleep since it was last billed, and so draws no power.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_asleep: bool,
 }

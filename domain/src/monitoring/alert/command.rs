@@ -66,7 +66,7 @@ pub enum AlertCommand {
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         needed: BTreeSet<NodeId>,
     },
-    /// Replaces the readings of a host. Only its node proposes it. Since protocol 8.
+    /// Replaces the readings of a host. Only its node proposes it.
     Measured {
         /// The host.
         host: HostId,

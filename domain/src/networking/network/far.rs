@@ -1,4 +1,4 @@
-//! Guests on far hosts. Since protocol 8.
+//! Guests on far hosts.
 //!
 //! The site's other machines have no route to a far host. So a host at the site, the *gate*, translates the connections
 //! that lead there, as it does for its own guests. Connections to the internet leave at the far host.

@@ -1,4 +1,4 @@
-//! Rented machines on the cluster's networks. Since protocol 8.
+//! Rented machines on the cluster's networks.
 //!
 //! The NIC of such a machine is a WireGuard tunnel. An own host, its *gate*, dials the machine, and treats the tunnel like
 //! a guest's tap. So routes, firewalls, names and published ports know nothing of clouds.

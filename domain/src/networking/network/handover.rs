@@ -1,4 +1,4 @@
-//! Gives a VM's only NIC to the VM that replaces it. Since protocol 8.
+//! Gives a VM's only NIC to the VM that replaces it.
 //!
 //! Both VMs have a NIC on the same network, and exchange them. So no address ever leads to two VMs.
 

@@ -56,7 +56,7 @@ pub struct LinkReport {
     pub prefixes: BTreeSet<Prefix>,
     /// The ports on which its own services listen.
     pub ports: BTreeSet<(Protocol, u16)>,
-    /// Whether it can dial rented machines, and so be their gate. Since protocol 8.
+    /// Whether it can dial rented machines, and so be their gate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub dials: bool,
 }
@@ -118,7 +118,7 @@ pub enum LinkCommand {
         /// The new health.
         health: LinkHealth,
     },
-    /// Replaces the status of tunnels to rented machines. Since protocol 8.
+    /// Replaces the status of tunnels to rented machines.
     Tunnels {
         /// Their gate.
         host: HostId,

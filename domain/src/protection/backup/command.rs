@@ -15,7 +15,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about backups. Since protocol 6.
+/// A command about backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum BackupCommand {
@@ -119,12 +119,12 @@ pub enum BackupCommand {
         /// The VM of the test.
         vm: VmId,
     },
-    /// Forgets up to a batch of the backups that are missing from a store. Since protocol 7.
+    /// Forgets up to a batch of the backups that are missing from a store.
     AcceptLoss {
         /// The store.
         store: Name,
     },
-    /// Gives up to a batch of a store's foreign backups to the project whose name they have. Since protocol 7.
+    /// Gives up to a batch of a store's foreign backups to the project whose name they have.
     Assign {
         /// The store.
         store: Name,

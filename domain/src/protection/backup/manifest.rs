@@ -120,10 +120,10 @@ pub struct VolumeManifest {
     pub pool: Option<Name>,
     /// See [`Volume::delete_with_vm`].
     pub delete_with_vm: bool,
-    /// See [`Volume::encrypt`]. Since protocol 7.
+    /// See [`Volume::encrypt`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encrypt: bool,
-    /// See [`Volume::serial_id`]. Since protocol 7.
+    /// See [`Volume::serial_id`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_id: Option<VolumeId>,
 }

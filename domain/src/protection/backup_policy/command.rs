@@ -14,7 +14,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command for backup policies. Since protocol 6.
+/// A command for backup policies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum BackupPolicyCommand {

@@ -1,4 +1,4 @@
-//! A lower retention takes effect after a day, so that a user can undo it like a deletion. Since protocol 8.
+//! A lower retention takes effect after a day, so that a user can undo it like a deletion.
 
 use serde::{Deserialize, Serialize};
 

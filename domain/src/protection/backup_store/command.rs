@@ -57,7 +57,7 @@ pub struct StoreUsage {
     pub free_bytes: Option<u64>,
 }
 
-/// A command for backup stores. Since protocol 6.
+/// A command for backup stores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum StoreCommand {
@@ -127,14 +127,14 @@ pub enum StoreCommand {
         /// The reason, or `None` once the work succeeds again.
         failure: Option<String>,
     },
-    /// Reports a fact that a job has found. Since protocol 7.
+    /// Reports a fact that a job has found.
     Record {
         /// The store.
         store: Name,
         /// The fact.
         report: Report,
     },
-    /// Deletes a backup of a cluster. Since protocol 7.
+    /// Deletes a backup of a cluster.
     DeleteClusterBackup {
         /// The store.
         store: Name,

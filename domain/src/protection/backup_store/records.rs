@@ -33,12 +33,11 @@ pub struct Records {
     pub damaged_files: BTreeSet<String>,
     /// Its newest backups of clusters, oldest first.
     pub cluster_backups: Vec<ClusterBackup>,
-    /// The overwritten file that the last scan has found. Since protocol 8.
+    /// The overwritten file that the last scan has found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub overwritten: Option<Overwritten>,
     /// A digest of what a recovery learns only from the cluster's backup, when the last one began: which VMs and groups
-    /// exist, which VMs come from their images, and which guests are on far hosts. `None`: there were none. Since
-    /// protocol 8.
+    /// exist, which VMs come from their images, and which guests are on far hosts. `None`: there were none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inventory: Option<Digest>,
 }

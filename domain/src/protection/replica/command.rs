@@ -13,7 +13,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about a VM's replica. A node's command does nothing if it is outdated. Since protocol 6.
+/// A command about a VM's replica. A node's command does nothing if it is outdated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ReplicaCommand {
@@ -54,7 +54,7 @@ pub enum ReplicaCommand {
     },
     /// Reports that an unused copy of this VM's replica was removed.
     Removed(VmId, ReplicaCopy),
-    /// Reports that unused files of a volume were removed, or are orphaned disks now. Since protocol 7.
+    /// Reports that unused files of a volume were removed, or are orphaned disks now.
     Released(VmId, VolumeCopy),
 }
 
@@ -72,7 +72,7 @@ pub enum TransferFailure {
     SenderLacksLayer,
     /// The VM's host has not begun the layer in time.
     LayerNotBegun,
-    /// A host is still fetching the image or merging layers. The sender asks again, and reports nothing. Since protocol 8.
+    /// A host is still fetching the image or merging layers. The sender asks again, and reports nothing.
     Waiting,
 }
 

@@ -1,4 +1,4 @@
-//! The volumes of a replica. Since protocol 7.
+//! The volumes of a replica.
 //!
 //! Each is a numbered copy of the volume on the replica's host, so a failover only makes that copy the current one.
 //! Volumes in pools are not replicated: they would be newer than the disks from which the VM restarts.

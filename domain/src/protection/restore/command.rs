@@ -21,7 +21,7 @@ use crate::{
     vm::VmSpec,
 };
 
-/// A command about a restore. Since protocol 6.
+/// A command about a restore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum RestoreCommand {
@@ -113,7 +113,7 @@ pub enum RestoreTarget {
         /// The disks of the backup to attach. Empty: all.
         disks: Vec<DiskId>,
         /// Whether they are ordinary volumes if the VM can take such, so that the guest can replay a journal. Otherwise
-        /// they are read-only. Since protocol 8.
+        /// they are read-only.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         writable: bool,
     },

@@ -13,7 +13,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about a migration to or from a cloud. Since protocol 6.
+/// A command about a migration to or from a cloud.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum CloudCommand {

@@ -15,7 +15,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about a remote migration. Since protocol 6.
+/// A command about a remote migration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum RemoteCommand {
@@ -70,9 +70,9 @@ pub enum RemoteCommand {
         /// The id for the operation that kills the guest.
         operation: OperationId,
     },
-    /// Creates a VM whose disks an importer writes. Since protocol 8.
+    /// Creates a VM whose disks an importer writes.
     Import(Box<NewImport>),
-    /// Makes that VM an ordinary one, and leaves it stopped. Since protocol 8.
+    /// Makes that VM an ordinary one, and leaves it stopped.
     FinishImport {
         /// The VM.
         vm: VmId,

@@ -52,8 +52,7 @@ pub enum Order {
     },
     /// Ends the migration, and deletes the copy if it is new.
     Cancel,
-    /// Like `Begin`, for a copy that has no snapshot in common with the VM. Every block is written, also zeros. Since
-    /// protocol 7.
+    /// Like `Begin`, for a copy that has no snapshot in common with the VM. Every block is written, also zeros.
     Overwrite(SnapshotOffer),
 }
 
@@ -89,7 +88,7 @@ pub struct Offer {
     pub firewalls: Vec<Name>,
     /// The ids of its snapshots.
     pub snapshots: Vec<Digest>,
-    /// The target's name for the image of its last rebuild. Since protocol 7.
+    /// The target's name for the image of its last rebuild.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuilt_from: Option<Name>,
     /// The id by which its guest knows it. Set if the VM or a volume is restored, or a volume is encrypted, so that a

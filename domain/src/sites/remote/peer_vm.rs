@@ -62,8 +62,7 @@ impl PeerVm {
     }
 }
 
-/// The takeover of a VM that was deleted since. Without it, a site that returns would start the VM again. Since
-/// protocol 7.
+/// The takeover of a VM that was deleted since. Without it, a site that returns would start the VM again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Takeover {

@@ -19,7 +19,7 @@ use crate::{
     table::Resource,
 };
 
-/// A command about the standby of a project, which its first field names. Since protocol 6.
+/// A command about the standby of a project, which its first field names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum StandbyCommand {

@@ -50,7 +50,7 @@ pub enum CopyReport {
     Refused(Term, String),
     /// The round continues after this error.
     Stalled(String),
-    /// The standby site has a plan without the VM, so no failover starts it. Since protocol 7.
+    /// The standby site has a plan without the VM, so no failover starts it.
     Unlisted,
 }
 

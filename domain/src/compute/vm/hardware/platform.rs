@@ -39,10 +39,10 @@ pub struct Platform {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub hidden_features: BTreeSet<String>,
     /// The model to which a baseline CPU adds its features. Empty: the host's own, which the libvirt of another host may
-    /// not know, just like the hidden features. Since protocol 8.
+    /// not know, just like the hidden features.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cpu_model: String,
-    /// How often memory was added since the start. Since protocol 8.
+    /// How often memory was added since the start.
     #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub dimms: u8,
 }
