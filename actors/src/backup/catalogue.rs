@@ -95,7 +95,6 @@ pub(super) fn new_backups(
         }
         let manifest = serde_json::from_str::<Manifest>(&entry.manifest).ok();
         let manifest = manifest.filter(|manifest| Some(manifest.id) == id);
-        let manifest = manifest.map(|manifest| manifest.for_protocol_of(state));
         let sized = manifest.map(|manifest| (codec::encode(&manifest).len(), manifest));
         match sized.filter(|(bytes, _)| *bytes <= BATCH_BYTES_MAX) {
             Some((bytes, manifest)) => new.push((bytes, (manifest, entry.added_bytes))),

@@ -43,8 +43,8 @@ impl HostState {
             tracing::warn!(host = %host.name, error, "cannot get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them; retrying");
         }
         self.has_driver_check_failed = failure.is_some();
-        let capabilities = lacks.map(|lacks| row.capability_reports(state, &lacks));
-        let cpus = cpus.ok().and_then(|cpus| row.cpu_report(state, cpus));
+        let capabilities = lacks.map(|lacks| row.capability_reports(&lacks));
+        let cpus = cpus.ok().and_then(|cpus| row.cpu_report(cpus));
         for command in cpus.into_iter().chain(capabilities.unwrap_or_default()) {
             if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
                 tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");

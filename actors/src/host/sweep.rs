@@ -133,7 +133,7 @@ impl HostState {
             tracing::debug!(host = %host.name, "cannot get the bridges from the host's driver");
             return;
         };
-        let Some(command) = row.bridge_report(state, found) else { return };
+        let Some(command) = row.bridge_report(found) else { return };
         if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
             tracing::debug!(host = %host.name, %error, "cannot report the host's bridges");
         }

@@ -265,7 +265,7 @@ async fn live_migration_from_a_qemu_that_loses_writes_has_a_warning() {
 
     let state = cluster.state();
     let host = state.host_of(state.vms.values().next().unwrap()).unwrap();
-    let report = host.cpu_report(&state, Cpus { loses_writes: true, ..host.cpus().clone() });
+    let report = host.cpu_report(Cpus { loses_writes: true, ..host.cpus().clone() });
     let store = &cluster.lab.cluster.daemons[0].as_ref().unwrap().store;
     store.propose_as_node(envelope::Command::Host(report.unwrap())).await.unwrap();
 

@@ -7,8 +7,7 @@ use domain::{limit, setting::Key};
 use super::{check, path};
 
 /// Internal timing and batching constants, which the page omits.
-const INTERNAL: [&str; 18] = [
-    "OLD_REBALANCE_REST_MS",
+const INTERNAL: [&str; 17] = [
     "ALERT_EVALUATION_INTERVAL_MS",
     "ALERT_UNNOTIFIED_RETENTION_MS",
     "CANARY_TIMEOUT_MS",
