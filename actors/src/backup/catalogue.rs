@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use backup_job::{Entry, Kind};
 use domain::{
-    Revision, State,
+    Revision,
     backup::{CopyState, Manifest},
     backup_store::{CLUSTER_BACKUPS_KEPT, CLUSTER_BACKUPS_LISTED, ClusterBackup},
     cluster::Cluster,
@@ -83,7 +83,6 @@ pub(super) fn ids<'a>(texts: impl IntoIterator<Item = &'a String>) -> BTreeSet<B
 /// Returns the VMs' backups that are not `known`, in batches that each fit into a command, and the number of those whose
 /// manifest is unusable.
 pub(super) fn new_backups(
-    state: &State,
     entries: &[Entry],
     known: &BTreeSet<BackupId>,
 ) -> (Vec<Vec<(Manifest, u64)>>, usize) {

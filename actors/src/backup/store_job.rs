@@ -110,8 +110,8 @@ impl Attempt<'_> {
         let missing = kept.difference(&listed).count();
         let total = entries.iter().filter(|entry| entry.kind == Kind::Vm).count();
         let known = &self.catalogued(&CopyState::ALL) - &self.catalogued(&[CopyState::Missing]);
-        let (state, all) = (self.state.clone(), entries.to_vec());
-        let (batches, unreadable) = blocking(move || Ok(new_backups(&state, &all, &known))).await?;
+        let all = entries.to_vec();
+        let (batches, unreadable) = blocking(move || Ok(new_backups(&all, &known))).await?;
         let found: usize = batches.iter().map(Vec::len).sum();
         for backups in batches {
             self.report(BackupCommand::Found { store: self.store.clone(), backups }).await?;
