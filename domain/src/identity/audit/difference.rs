@@ -183,11 +183,7 @@ fn write_value(state: &State, text: &mut String, value: Encoded<'_>) {
                     None => write!(text, "{id}"),
                 };
             }
-            Err(_) => {
-                for byte in bytes {
-                    let _ = write!(text, "{byte:02x}");
-                }
-            }
+            Err(_) => text.push_str(&hex::encode(bytes)),
         },
         Value::List(items) => {
             text.push('[');
