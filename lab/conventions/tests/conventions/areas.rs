@@ -1,4 +1,5 @@
-//! The direction among the areas of `domain`: each may use `engine` and those before it (docs/adr/0062).
+//! The direction among the areas of `domain`: each may use `engine` and those before it (docs/adr/0062). `released`, which
+//! has the rules of older protocols, stands outside that order like `engine`.
 //!
 //! A use is a file that names a module of a later area: by a path, by a method that the module adds to a shared type, by
 //! its table, or by its field in a variable `vm`.
@@ -235,5 +236,8 @@ fn areas_use_later_areas_only_with_a_listed_reason() {
 #[test]
 fn every_module_is_in_an_area() {
     let areas: BTreeSet<_> = sources().iter().map(|it| it.area().to_owned()).collect();
-    assert_eq!(areas, AREAS.iter().chain(&["engine", "lib"]).map(|it| (*it).to_owned()).collect());
+    assert_eq!(
+        areas,
+        AREAS.iter().chain(&["engine", "lib", "released"]).map(|it| (*it).to_owned()).collect()
+    );
 }
