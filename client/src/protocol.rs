@@ -20,7 +20,7 @@ impl Requirement {
     pub(crate) fn of<Q: ApiRequest>(message: &Q) -> Requirement {
         match message.newest_field() {
             Some(field) => Requirement { protocol: field.protocol, field: Some(field.name) },
-            None if Q::IS_CHANGE => Requirement { protocol: PROTOCOL_PREVIOUS, field: None },
+            None if message.is_change() => Requirement { protocol: PROTOCOL_PREVIOUS, field: None },
             None => Requirement { protocol: 0, field: None },
         }
     }

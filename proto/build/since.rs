@@ -6,24 +6,34 @@ use protox::prost_reflect::{DescriptorPool, FieldDescriptor, MessageDescriptor};
 
 use crate::access::services;
 
-/// Returns the `impl` blocks.
+/// Returns the `impl` blocks, and the table `NEW_FIELDS` of the requests that have such fields.
 pub fn impls(pool: &DescriptorPool) -> String {
     let mut blocks = BTreeSet::new();
+    let mut rows = BTreeSet::new();
     for service in services(pool) {
         for method in service.methods() {
             let request = method.input();
             let name = request.name();
             let is_change = request.get_field_by_name("mutation").is_some();
-            let fields = new_fields(&request, &[]).join(", ");
             blocks.insert(format!(
                 "impl ApiRequest for v1::{name} {{\n\
-                 const IS_CHANGE: bool = {is_change};\n\
-                 const NEW_FIELDS: &[NewField] = &[{fields}];\n\
+                 fn is_change(&self) -> bool {{ {is_change} }}\n\
+                 fn newest_field(&self) -> Option<&'static NewField> {{\n\
+                 NewField::newest_in(new_fields({name:?})?, &self.encode_to_vec())\n\
+                 }}\n\
                  }}\n"
             ));
+
+            let fields = new_fields(&request, &[]).join(", ");
+            if !fields.is_empty() {
+                rows.insert(format!("({name:?}, &[{fields}]),\n"));
+            }
         }
     }
-    blocks.into_iter().collect()
+
+    let rows = String::from_iter(rows);
+    let table = format!("const NEW_FIELDS: &[(&str, &[NewField])] = &[\n{rows}];\n");
+    table + &String::from_iter(blocks)
 }
 
 /// Returns a `NewField` expression for each such field in a message and in those that it contains. `outer` has the

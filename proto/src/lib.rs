@@ -13,7 +13,7 @@ pub use domain::cluster::PROTOCOL_PREVIOUS;
 pub use grpc::{AnyApi, BytesCodec, Messages, Pending, Reply, serve};
 pub use method::{METHODS, Method, Needs, Reach};
 pub use shared::Shared;
-pub use since::{ApiRequest, NewField};
+pub use since::{ApiRequest, EncodedRequest, NewField};
 pub use transcoder::Transcoder;
 
 /// The protocol between nodes.

@@ -2,6 +2,7 @@
 
 use prost::{
     Message,
+    bytes::Bytes,
     encoding::{DecodeContext, WireType, decode_key, skip_field},
 };
 
@@ -10,19 +11,38 @@ use crate::v1;
 include!(concat!(env!("OUT_DIR"), "/since.rs"));
 
 /// The request of a call.
-pub trait ApiRequest: Message + Clone {
+pub trait ApiRequest: Clone {
     /// Whether it changes the cluster.
-    const IS_CHANGE: bool;
-    /// Its fields with the option `since`, at any depth.
-    const NEW_FIELDS: &[NewField];
+    fn is_change(&self) -> bool;
 
-    /// Returns the newest of those fields that is set.
-    fn newest_field(&self) -> Option<&'static NewField> {
-        if Self::NEW_FIELDS.is_empty() {
-            return None;
-        }
-        NewField::newest_in(Self::NEW_FIELDS, &self.encode_to_vec())
+    /// Returns the newest field with the option `since` that is set, at any depth.
+    fn newest_field(&self) -> Option<&'static NewField>;
+}
+
+/// A request whose type is known only at run time.
+#[derive(Clone, Debug)]
+pub struct EncodedRequest {
+    /// The name of its message, without the package.
+    pub name: String,
+    /// Whether that message has the field `mutation`.
+    pub is_change: bool,
+    /// The message in protobuf's encoding.
+    pub bytes: Bytes,
+}
+
+impl ApiRequest for EncodedRequest {
+    fn is_change(&self) -> bool {
+        self.is_change
     }
+
+    fn newest_field(&self) -> Option<&'static NewField> {
+        NewField::newest_in(new_fields(&self.name)?, &self.bytes)
+    }
+}
+
+/// Returns the fields with the option `since` in the request with this name; `None` if it has none.
+fn new_fields(request: &str) -> Option<&'static [NewField]> {
+    NEW_FIELDS.iter().find(|(name, _)| *name == request).map(|(_, fields)| *fields)
 }
 
 /// A field with the option `since`.

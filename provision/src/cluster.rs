@@ -6,8 +6,9 @@ use anyhow::{Context, Result};
 use client::{Client, Code, Error, MESSAGE_BYTES_MAX, v1};
 use futures_util::future::LocalBoxFuture;
 use http::uri::PathAndQuery;
-use prost::{Message, bytes::Bytes};
+use prost::Message;
 use prost_reflect::DynamicMessage;
+use proto::EncodedRequest;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use tonic::{Status, client::Grpc};
@@ -78,13 +79,18 @@ impl<'a> Cluster<'a> {
     async fn exchange(&self, call: &Call, fields: Values, timeout: Duration) -> Result<Value> {
         let method = &call.method;
         let request = DynamicMessage::deserialize(method.input(), Value::Object(fields));
-        let request = Bytes::from(request.map_err(|it| Invalid(it.to_string()))?.encode_to_vec());
+        let request = EncodedRequest {
+            name: method.input().name().to_owned(),
+            is_change: method.input().get_field_by_name("mutation").is_some(),
+            bytes: request.map_err(|error| Invalid(error.to_string()))?.encode_to_vec().into(),
+        };
+
         let path: PathAndQuery =
             format!("/{}/{}", method.parent_service().full_name(), method.name()).parse()?;
         let response = self.client().call_when_idle(request, timeout, async |channel, request| {
             let mut grpc = Grpc::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
             grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
-            grpc.unary(request, path.clone(), proto::BytesCodec).await
+            grpc.unary(request.map(|encoded| encoded.bytes), path.clone(), proto::BytesCodec).await
         });
         Ok(to_json(&DynamicMessage::decode(method.output(), response.await?)?))
     }
