@@ -154,8 +154,16 @@ pub(super) fn find_later(
     sequence: u64,
     rules: FrameRules,
 ) -> Option<usize> {
+    const UNUSED: &[u8] = &[0; 512 * ALIGNMENT];
+
     let mut at = from.next_multiple_of(ALIGNMENT);
     while at + HEADER_BYTES <= bytes.len() {
+        // Most of a new segment is zeros, and no frame begins with one.
+        if bytes[at..].starts_with(UNUSED) {
+            at += UNUSED.len();
+            continue;
+        }
+
         if let Decoded::Valid { sequence: found, .. } | Decoded::Unknown { sequence: found } =
             decode(&bytes[at..], rules)
             && found >= sequence
@@ -192,6 +200,15 @@ mod tests {
             assert_eq!(records, [ballot(1), ballot(2)]);
             let expected = (bytes.len(), after, 77, 5, seal.is_some());
             assert_eq!((length, next, previous_crc, sequence, sealed), expected);
+        }
+    }
+
+    #[test]
+    fn frame_is_found_after_any_run_of_zeros() {
+        let (frame, _) = encode(&[ballot(1)], ChainLink::default(), SEAL);
+        for zeros in [0, 8, 4088, 4096, 4104, 12_288] {
+            let bytes = [&vec![0; zeros], &frame[..], &[0; 8192]].concat();
+            assert_eq!(find_later(&bytes, 0, 0, RULES), Some(zeros));
         }
     }
 
