@@ -43,6 +43,8 @@ impl Nodes {
         if addresses.is_empty() {
             return Err(Error::InvalidOption("no endpoint is configured".to_owned()));
         }
+
+        plumbing::tls::install_provider();
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(ca_pem))
             .domain_name(server_name)

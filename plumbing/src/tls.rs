@@ -11,10 +11,14 @@ use rustls::crypto::CryptoProvider;
     reason = "tonic, rcgen and our own code use ring; aws-lc would be a second C library"
 )]
 pub fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    use rustls::crypto::ring::{default_provider, kx_group};
+
+    // rustls would prefer P-384, which ring computes many times slower than the others.
+    let kx_groups = vec![kx_group::X25519, kx_group::SECP256R1, kx_group::SECP384R1];
+    Arc::new(CryptoProvider { kx_groups, ..default_provider() })
 }
 
-/// Makes [`provider`] the process's default, which reqwest needs. Later calls do nothing.
+/// Makes [`provider`] the process's default, which reqwest and tonic use. Later calls do nothing.
 pub fn install_provider() {
     // The error only means that it is installed already.
     let _ = Arc::unwrap_or_clone(provider()).install_default();
