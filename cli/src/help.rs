@@ -115,7 +115,8 @@ pub(crate) fn global_options(program: &Command) -> Command {
 
 /// Removes the sentences with one of these beginnings from the help of an option that several commands share.
 pub(crate) fn without_sentences(option: Arg, beginnings: &[&str]) -> Arg {
-    let Some(help) = option.get_help().map(ToString::to_string) else { return option };
+    // This runs at each start, and `to_string` would take long to look for styles.
+    let Some(help) = option.get_help().map(|help| help.ansi().to_string()) else { return option };
     let is_kept = |sentence: &&str| !beginnings.iter().any(|start| sentence.starts_with(start));
     let kept: Vec<&str> = help.split(". ").filter(is_kept).collect();
     option.help(kept.join(". "))
