@@ -46,7 +46,7 @@ pub fn check(state: &State, command: &Command) -> Result<(), Rejected> {
     if awaits_upgrade(state) && !leads_to_upgrade(command) {
         let message = format!(
             "the cluster has protocol {protocol}, and takes no changes until every node runs this version; start the \
-             others with it, or remove those that are gone for good with `novacron node remove`"
+             others with it, or remove those that are gone for good with `novacron cluster remove`"
         );
         return Err(Rejected::new(Reason::UpgradeFirst, message));
     }
