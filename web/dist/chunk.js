@@ -1228,20 +1228,14 @@ var BACKGROUND_TIMEOUT_MS = 3e5;
 var RETRY_DELAYS_MS = [200, 600, 1500, 3e3];
 var UI_HEADER = { "x-novacron-ui": "1" };
 var withQuery = (path, query) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
-async function withoutSecrets(path, read3) {
+function withoutSecrets(path) {
   const [bare = ""] = path.split("?");
-  if (!SECRET_READS.some((pattern) => pattern.test(bare))) return read3(path);
-  try {
-    return await read3(withQuery(path, "omitSecrets=true"));
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 400 && /omit_?secrets/i.test(error.message)) return read3(path);
-    throw error;
-  }
+  return SECRET_READS.some((pattern) => pattern.test(bare)) ? withQuery(path, "omitSecrets=true") : path;
 }
 async function getWithSecrets(path, signal) {
   return await (await send("GET", path, void 0, signal)).json();
 }
-var get = (path, signal) => withoutSecrets(path, (full) => getWithSecrets(full, signal));
+var get = (path, signal) => getWithSecrets(withoutSecrets(path), signal);
 async function poll(path, timeoutMs) {
   const response = await fetchOnce("GET", path, void 0, AbortSignal.timeout(timeoutMs));
   if (response.status === 401) await renewal.ask();
@@ -1322,11 +1316,11 @@ async function postAndWait(path, body) {
   if (!response?.ok) throw response ? await toApiError(response) : new ApiError(0, "");
   return response;
 }
-var stream = (path, signal) => withoutSecrets(path, async (full) => {
-  const response = await fetch(full, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+async function stream(path, signal) {
+  const response = await fetch(withoutSecrets(path), { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
   if (!response.ok || !response.body) throw await toApiError(response);
   return response.body;
-});
+}
 async function* messages(body) {
   const reader = body.getReader();
   const decoder = new TextDecoder();

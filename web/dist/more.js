@@ -932,7 +932,7 @@ var everywhere = {
   clusters: "Clusters",
   severity: "Severity",
   counts: { vms, hosts: (count2) => counted(count2, "host"), alerts: (count2) => counted(count2, "alert") },
-  title: (rows, read3, all) => `${rows} in ${read3 < all ? `${n(read3)} of ` : ""}${counted(all, "cluster")}`,
+  title: (rows, read2, all) => `${rows} in ${read2 < all ? `${n(read2)} of ` : ""}${counted(all, "cluster")}`,
   about: "Each cluster shows what your credential there may see. A name leads to its cluster's dashboard.",
   waiting: (names) => `No answer yet from ${listed(names)}.`,
   filter: "Filter all clusters",
@@ -3731,10 +3731,10 @@ var COMMANDS = {
 function typedInputs({ form, values, edits }, replaces) {
   const typed = (path15, value) => ({ path: path15, text: values[path15]?.trim() ?? "", value, edits: edits.filter(({ input }) => input.path === path15), values, isNew: form.isNew });
   if (!replaces && !form.isNew) return [...new Map(edits.map(({ input, after }) => [input.path, typed(input.path, after)])).values()];
-  return form.entries.flatMap(({ input, shown: shown2, read: read3, before }) => {
+  return form.entries.flatMap(({ input, shown: shown2, read: read2, before }) => {
     const isEdited = form.isNew || edits.some((edit2) => edit2.input.path === input.path);
     const applies2 = shown2.every(({ when }) => when?.(values) ?? true);
-    const value = !applies2 ? void 0 : isEdited ? read3(values, before) : before;
+    const value = !applies2 ? void 0 : isEdited ? read2(values, before) : before;
     return value === void 0 || value === input.default ? [] : typed(input.path, value);
   });
 }
@@ -3756,15 +3756,15 @@ function setAt(object, [step = "", ...rest], value) {
   if (rest.length) setAt(object[step] ??= {}, rest, value);
   else object[step] = value;
 }
-function parentOf({ path: path15, change: change2, read: read3, create: create7, update: update4, within = "" }) {
+function parentOf({ path: path15, change: change2, read: read2, create: create7, update: update4, within = "" }) {
   const above = (place3) => place3?.slice(0, within.length - path15.length);
-  return { path: within, type: "object", change: change2, read: above(read3), create: above(create7), update: above(update4) };
+  return { path: within, type: "object", change: change2, read: above(read2), create: above(create7), update: above(update4) };
 }
 
 // src/edit/form.ts
 var t = text2.editing;
 var snake = (path15) => path15.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-var isWithheld = ({ read: read3, secret }, object) => read3 ? (object.hidden ?? []).includes(snake(read3)) : secret;
+var isWithheld = ({ read: read2, secret }, object) => read2 ? (object.hidden ?? []).includes(snake(read2)) : secret;
 function optionsOf({ choices: choices3 }, named3) {
   const others = choices3?.filter((choice) => !named3?.some(([value]) => value === choice)) ?? [];
   return named3 || choices3 ? [...named3 ?? [], ...others.map((choice) => [choice, choice])] : void 0;
@@ -3922,10 +3922,10 @@ function putDifference(body, edit2) {
   return [remove8];
 }
 function putUnchanged(body, inputs, object) {
-  for (const { read: read3, update: update4, remove: remove8, keptIfAbsent } of inputs) {
-    if (!read3 || !update4 || remove8 || keptIfAbsent) continue;
+  for (const { read: read2, update: update4, remove: remove8, keptIfAbsent } of inputs) {
+    if (!read2 || !update4 || remove8 || keptIfAbsent) continue;
     const [field = "", ...inner] = steps(update4);
-    body[field] ??= structuredClone(valueAt(object, steps(read3).slice(0, steps(read3).length - inner.length)));
+    body[field] ??= structuredClone(valueAt(object, steps(read2).slice(0, steps(read2).length - inner.length)));
   }
 }
 function update(kind, object, edits) {
@@ -4319,8 +4319,8 @@ function cloudFlags(vm, values) {
 function Estimate({ vm, values }) {
   const request2 = cloudRequest(vm, { ...values, check: "", delay: "", test: "", keepNic: values.test ? "" : values.keepNic ?? "" });
   const path15 = `${vmPath(vm)}:estimateMigration`;
-  const read3 = (_2, signal) => post(path15, request2, signal);
-  const { value, error } = useFetch(`${path15}#${JSON.stringify(request2)}`, { read: read3, showsError: true });
+  const read2 = (_2, signal) => post(path15, request2, signal);
+  const { value, error } = useFetch(`${path15}#${JSON.stringify(request2)}`, { read: read2, showsError: true });
   if (!value) return a("p", { class: error === void 0 ? "message fine" : "message", children: error === void 0 ? t6.estimating : a(ErrorText, { error }) });
   const { machine, region = "", priceMicrosPerHour, diskMib: diskMib2, egressMicros, firmware } = value;
   const sentences = [
@@ -4666,8 +4666,8 @@ function Maintain({ hosts: hosts3 }) {
   );
 }
 function Plan({ options, setPossible }) {
-  const read3 = (_2, signal) => post(PLAN, { options }, signal);
-  const { value, error } = useFetch(`${PLAN}#${JSON.stringify(options)}`, { read: read3, pollMs: POLL_MS2, showsError: true });
+  const read2 = (_2, signal) => post(PLAN, { options }, signal);
+  const { value, error } = useFetch(`${PLAN}#${JSON.stringify(options)}`, { read: read2, pollMs: POLL_MS2, showsError: true });
   const turns = value?.turns ?? [];
   const isBlocked = turns.some(({ message }) => message);
   const isPossible = Boolean(value) && !isBlocked;
@@ -4866,10 +4866,10 @@ var hardwareFields = (initial) => [
   { name: "devices", label: t16.passed, hint: t16.passedHint, format: [NUMBER_PAIRS, t16.noCounts] }
 ];
 var toHardware = ({ os, hardwareVersion, cpu: cpu2, devices: devices2 }) => ({
-  os: os === "windows" ? os : void 0,
-  hardwareVersion: Number(hardwareVersion) > 1 ? Number(hardwareVersion) : void 0,
+  os,
+  hardwareVersion: Number(hardwareVersion),
   cpu: cpu2?.trim(),
-  devices: devices2?.trim() ? fromNumberPairs(devices2) : void 0
+  devices: fromNumberPairs(devices2)
 });
 
 // src/pages/create/fields.ts
@@ -5016,7 +5016,7 @@ function toSpec(v3) {
     failoverAfter: ifFilled(words(v3.startAfter), v3.startAfter),
     startDelaySeconds: ifFilled(delaySeconds(v3.startDelay), v3.startAfter),
     pool: v3.pool,
-    encrypt: v3.encrypt === "true" || void 0,
+    encrypt: v3.encrypt === "true",
     host: v3.host,
     until: until(v3.until),
     placement: {
@@ -5025,13 +5025,12 @@ function toSpec(v3) {
       apartFrom: fromLines(v3.apartFrom),
       domain: v3.domain,
       scoring: v3.scoring,
-      // During an upgrade, an older node refuses these fields even if they are empty.
-      countries: ifFilled(words(v3.countries), v3.countries),
-      attested: ifFilled(words(v3.attested), v3.attested),
-      preferApartFrom: ifFilled(fromLines(v3.preferApartFrom), v3.preferApartFrom),
-      latencyMs: ifFilled(fromNumberPairs(v3.latency), v3.latency)
+      countries: words(v3.countries),
+      attested: words(v3.attested),
+      preferApartFrom: fromLines(v3.preferApartFrom),
+      latencyMs: fromNumberPairs(v3.latency)
     },
-    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v3.price) * 1e6)), provider: v3.provider, region: v3.region, spot: v3.spot === "true" || void 0 }, v3.price)
+    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v3.price) * 1e6)), provider: v3.provider, region: v3.region, spot: v3.spot === "true" }, v3.price)
   };
   return spec;
 }
@@ -5220,7 +5219,7 @@ var snapshotFields = (vms3) => [
 ];
 function snapshotBody(vms3, values) {
   const withMemory = values.withMemory === "true" && vms3.every(canSaveMemory);
-  return { name: values.name, withMemory: withMemory || void 0, mustFreeze: !withMemory && values.mustFreeze === "true" };
+  return { name: values.name, withMemory, mustFreeze: !withMemory && values.mustFreeze === "true" };
 }
 var snapshotCommand = (vm, { name: name2, withMemory, mustFreeze }) => novacron("snapshot create", [vm.name, name2], { project: inProject(vm.project), memory: withMemory, "must-freeze": mustFreeze });
 function takeSnapshot(vm) {
@@ -6355,7 +6354,7 @@ async function create4(values) {
   const [labels, isGrant] = [fromLines(values.labels), words(actions2).length > 0];
   if (isGrant && group.trim()) throw ApiError.invalid("only", t29.actionsOrLoad);
   if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t29.needsActions);
-  const invite = values.invite === "true" || void 0;
+  const invite = values.invite === "true";
   const created = await change("POST", "/v1/credentials", { name: name2, ...rights(values), labels, project: project2, ttlSeconds: Number(days || 90) * DAY, invite });
   if (invite) return a(Secret, { title: t29.invitation(name2 ?? ""), hint: t29.invitationHint, secret: created.link ?? "" });
   const content = await accessFile(created.bearer, project2).catch(() => "");
@@ -9868,7 +9867,7 @@ function useParts(list2) {
   y(() => {
     let [parts, ended] = [state3.parts, false];
     let request2 = new AbortController();
-    const read3 = async () => {
+    const read2 = async () => {
       request2 = new AbortController();
       const timer = setTimeout(() => request2.abort(), TIMEOUT_MS);
       try {
@@ -9881,7 +9880,7 @@ function useParts(list2) {
     };
     void (signingIn ??= signIn()).then(async () => {
       while (!ended) {
-        if (!document.hidden || !parts.length) await read3();
+        if (!document.hidden || !parts.length) await read2();
         const rows = parts.reduce((sum2, { rows: rows2 = [] }) => sum2 + rows2.length, 0);
         await new Promise((wake2) => setTimeout(wake2, Math.max(POLL_MS7, rows * POLL_MS_PER_ROW)));
       }
@@ -10092,11 +10091,11 @@ function View({ list: list2 }) {
   if (disconnected) return a(Ended, { title: t85.disconnected });
   const name2 = text2.pages[list2.id] ?? "";
   const waiting = parts.filter(({ state: state3 }) => state3 === "waiting").map(({ name: name3 }) => name3);
-  const read3 = parts.filter(({ rows: rows2 }) => rows2).length;
+  const read2 = parts.filter(({ rows: rows2 }) => rows2).length;
   return a("div", { class: "frame", children: [
     a(Navigation, { parts, current: list2.id }),
     a("main", { children: [
-      a(Heading, { help: HELP, title: read3 ? t85.title(t85.counts[list2.id](all.length), read3, parts.length) : name2, children: waiting.length ? t85.waiting(waiting) : t85.about }),
+      a(Heading, { help: HELP, title: read2 ? t85.title(t85.counts[list2.id](all.length), read2, parts.length) : name2, children: waiting.length ? t85.waiting(waiting) : t85.about }),
       a(Problems, { parts: parts.filter(({ state: state3, truncated }) => truncated || state3 !== "ready" && state3 !== "waiting") }),
       a("div", { class: "toolbar", children: [
         a(Filter, { label: t85.filter }),
@@ -10189,7 +10188,7 @@ function useListing(place3) {
     const end = new AbortController();
     let listing = EMPTY;
     const update4 = (changes2) => end.signal.aborted || setState({ key, listing: listing = { ...listing, ...changes2 } });
-    const read3 = async () => {
+    const read2 = async () => {
       for await (const { found, filesystems: filesystems2, files: files2, complete, moreFiles = "0" } of streamed(request2, end.signal)) {
         if (found) update4({ found });
         if (filesystems2) setFilesystems(filesystems2);
@@ -10199,7 +10198,7 @@ function useListing(place3) {
       throw new Error(text2.files.incomplete);
     };
     update4({});
-    read3().catch((error) => update4({ error }));
+    read2().catch((error) => update4({ error }));
     return () => end.abort();
   }, [key]);
   return { listing: state3.key === key ? state3.listing : EMPTY, filesystems, retry: () => setAttempt(attempt + 1) };
@@ -10835,8 +10834,8 @@ function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, mark
 function useMarks(object, span2) {
   const time = (seconds4) => new Date(1e3 * seconds4).toISOString();
   const query2 = new URLSearchParams({ object, before: "true", limit: "500", ...span2.fixed && { until: time(Number(span2.fixed.until)) } });
-  const read3 = (_2, signal) => get(`/v1/events?${query2}&since=${time(startOf(span2))}`, signal);
-  const events = useFetch(`/v1/events?${query2}#${span2.seconds}`, { read: read3, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span2.fixed ? 0 : SLOW_POLL_MS }).value?.events;
+  const read2 = (_2, signal) => get(`/v1/events?${query2}&since=${time(startOf(span2))}`, signal);
+  const events = useFetch(`/v1/events?${query2}#${span2.seconds}`, { read: read2, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span2.fixed ? 0 : SLOW_POLL_MS }).value?.events;
   const marks = entries2(events).flatMap((entry) => {
     const { operation, alert, kind, project: project2, name: name2 } = entry.change;
     const mark = { at: Date.parse(entry.at) / 1e3, label: describe2(entry) };
@@ -10880,8 +10879,8 @@ function areas({ total: total2, partCount = 0 }, largest, valueOf) {
 function SharedUsage({ query: query2 }) {
   const span2 = useSpan();
   const path15 = `/v1/usage?${new URLSearchParams({ ...query2, until: span2.fixed?.until ?? "0" })}`;
-  const read3 = (_2, signal) => get(`${path15}&from=${startOf(span2)}`, signal);
-  const { value = {}, error } = useFetch(`${path15}#${span2.seconds}`, { read: read3, pollMs: span2.pollMs && Math.max(span2.pollMs, SLOW_POLL_MS), showsError: true });
+  const read2 = (_2, signal) => get(`${path15}&from=${startOf(span2)}`, signal);
+  const { value = {}, error } = useFetch(`${path15}#${span2.seconds}`, { read: read2, pollMs: span2.pollMs && Math.max(span2.pollMs, SLOW_POLL_MS), showsError: true });
   const largest = largestParts(value);
   const charts = RESOURCES2.map(({ fields: fields2, ...resource }) => ({ ...resource, layout: "stacked", lines: areas(value, largest, sumOf(fields2)) }));
   return a(Usage, { span: span2, series: value.total, error, charts });
@@ -13604,8 +13603,8 @@ var FACTS2 = [
 ];
 var WITH_BUTTONS = [...FACTS2, { id: "actions", name: text2.operations.actions, share: 1.5, cell: (part) => a(Buttons, { part }) }];
 function Hardware({ vm }) {
-  const read3 = (path15, signal) => readAll(path15, "volumes", signal);
-  const volumes2 = useFetch(hasGrant() ? void 0 : listPath(vm.project, "volumes"), { kinds: ["volume"], read: read3 }).value;
+  const read2 = (path15, signal) => readAll(path15, "volumes", signal);
+  const volumes2 = useFetch(hasGrant() ? void 0 : listPath(vm.project, "volumes"), { kinds: ["volume"], read: read2 }).value;
   const networks2 = useNetworks(vm.project);
   const parts = [...machineParts(vm), ...diskParts(vm, volumes2 ?? []), ...driveParts(vm), ...nicParts(vm, networks2), ...deviceParts(vm)];
   const mayChange = hasRole("operator") && !vm.group;
@@ -14093,12 +14092,8 @@ var COLUMNS31 = [
     ] })
   }
 ];
-var read2 = (path15, signal) => readAll(path15, "deletedVolumes", signal).catch((error) => {
-  if (error instanceof ApiError && error.status === 404) return [];
-  throw error;
-});
 function DeletedVolumes() {
-  const rows = useFetch(listPath("-", "deleted-volumes"), { read: read2, kinds: ["volume", "deleted volume"], pollMs: POLL_MS12 }).value;
+  const rows = useList(listPath("-", "deleted-volumes"), "deletedVolumes", ["volume", "deleted volume"], POLL_MS12);
   if (!rows?.length) return null;
   return a("section", { class: "below", children: [
     a("h2", { children: TITLE14 }),

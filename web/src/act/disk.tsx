@@ -151,8 +151,7 @@ export const snapshotFields = (vms: Vm[]): FieldSpec[] => [
 /** The body of the request for a snapshot. A hidden field keeps its value, which must not count. */
 export function snapshotBody(vms: Vm[], values: Values) {
   const withMemory = values.withMemory === "true" && vms.every(canSaveMemory);
-  // During an upgrade, an older node refuses the field even if it is false.
-  return { name: values.name, withMemory: withMemory || undefined, mustFreeze: !withMemory && values.mustFreeze === "true" };
+  return { name: values.name, withMemory, mustFreeze: !withMemory && values.mustFreeze === "true" };
 }
 
 export const snapshotCommand = (vm: Vm, { name, withMemory, mustFreeze }: ReturnType<typeof snapshotBody>) =>

@@ -91,17 +91,10 @@ export interface Request {
 
 const withQuery = (path: string, query: string) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 
-/** Leaves secrets out of a response, since the audit log records each read of them. A node of an older release may refuse that. */
-async function withoutSecrets<T>(path: string, read: (path: string) => Promise<T>): Promise<T> {
+/** Leaves secrets out of a response, since the audit log records each read of them. */
+function withoutSecrets(path: string): string {
   const [bare = ""] = path.split("?");
-  if (!SECRET_READS.some((pattern) => pattern.test(bare))) return read(path);
-
-  try {
-    return await read(withQuery(path, "omitSecrets=true"));
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 400 && /omit_?secrets/i.test(error.message)) return read(path);
-    throw error;
-  }
+  return SECRET_READS.some((pattern) => pattern.test(bare)) ? withQuery(path, "omitSecrets=true") : path;
 }
 
 /** Like `get`, for a page that shows or copies secrets such as user data. */
@@ -110,7 +103,7 @@ export async function getWithSecrets<T>(path: string, signal?: AbortSignal): Pro
 }
 
 /** Reads JSON, with the retries of `send`. */
-export const get = <T>(path: string, signal?: AbortSignal) => withoutSecrets(path, (full) => getWithSecrets<T>(full, signal));
+export const get = <T>(path: string, signal?: AbortSignal) => getWithSecrets<T>(withoutSecrets(path), signal);
 
 /** Reads with a short timeout and no retries, for polling. */
 export async function poll<T>(path: string, timeoutMs: number): Promise<T> {
@@ -226,12 +219,11 @@ export async function postAndWait(path: string, body: object): Promise<Response>
 }
 
 /** Opens an event stream. */
-export const stream = (path: string, signal: AbortSignal) =>
-  withoutSecrets(path, async (full) => {
-    const response = await fetch(full, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
-    if (!response.ok || !response.body) throw await toApiError(response);
-    return response.body;
-  });
+export async function stream(path: string, signal: AbortSignal) {
+  const response = await fetch(withoutSecrets(path), { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+  if (!response.ok || !response.body) throw await toApiError(response);
+  return response.body;
+}
 
 /** The messages of an event stream: `data:` lines, each a whole JSON text. Throws an `ApiError` at `event: error`. */
 export async function* messages<T>(body: ReadableStream<Uint8Array>): AsyncGenerator<T> {

@@ -33,7 +33,7 @@ export function dashboardUrl(): string {
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;
 }
 
-/** A credential with a limit has no role, so that a node of an older release refuses to create it. */
+/** A credential has either a limit or a role. */
 function rights({ role, group = "", actions }: Values): { role?: string; only?: string } {
   const only = group.trim() ? `load:${group.trim()}` : words(actions).join();
   return only ? { only } : { role };
@@ -44,7 +44,7 @@ async function create(values: Values) {
   const [labels, isGrant] = [fromLines(values.labels), words(actions).length > 0];
   if (isGrant && group.trim()) throw ApiError.invalid("only", t.actionsOrLoad);
   if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t.needsActions);
-  const invite = values.invite === "true" || undefined;
+  const invite = values.invite === "true";
   const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(values), labels, project, ttlSeconds: Number(days || 90) * DAY, invite });
   if (invite) return <Secret title={t.invitation(name ?? "")} hint={t.invitationHint} secret={created.link ?? ""} />;
 

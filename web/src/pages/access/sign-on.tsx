@@ -39,7 +39,7 @@ function deleteIssuer({ name = "" }: Issuer): void {
 const ACTIONS: Codec<string> = { show: String, parse: (typed) => words(typed).join() };
 const hasActions = ({ only }: Values) => words(only).length > 0;
 
-/** A member with a list of actions has no role, so that a node of an older release refuses it. */
+/** A member has either a list of actions or a role. */
 const MEMBER_FIELDS: Record<string, Adjustment> = { only: { codec: ACTIONS }, role: { when: (values) => !hasActions(values) } };
 
 function checkMember(values: Values): void {

@@ -185,7 +185,7 @@ export function toSpec(v: Values): VmSpec {
     failoverAfter: ifFilled(words(v.startAfter), v.startAfter),
     startDelaySeconds: ifFilled(delaySeconds(v.startDelay), v.startAfter),
     pool: v.pool,
-    encrypt: v.encrypt === "true" || undefined,
+    encrypt: v.encrypt === "true",
     host: v.host,
     until: until(v.until),
     placement: {
@@ -194,13 +194,12 @@ export function toSpec(v: Values): VmSpec {
       apartFrom: fromLines(v.apartFrom),
       domain: v.domain,
       scoring: v.scoring,
-      // During an upgrade, an older node refuses these fields even if they are empty.
-      countries: ifFilled(words(v.countries), v.countries),
-      attested: ifFilled(words(v.attested), v.attested),
-      preferApartFrom: ifFilled(fromLines(v.preferApartFrom), v.preferApartFrom),
-      latencyMs: ifFilled(fromNumberPairs(v.latency), v.latency),
+      countries: words(v.countries),
+      attested: words(v.attested),
+      preferApartFrom: fromLines(v.preferApartFrom),
+      latencyMs: fromNumberPairs(v.latency),
     },
-    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region, spot: v.spot === "true" || undefined }, v.price),
+    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region, spot: v.spot === "true" }, v.price),
   };
   return spec as VmSpec;
 }

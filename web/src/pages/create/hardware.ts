@@ -41,10 +41,10 @@ export const hardwareFields = (initial: Values): FieldSpec[] => [
   { name: "devices", label: t.passed, hint: t.passedHint, format: [NUMBER_PAIRS, t.noCounts] },
 ];
 
-/** Converts the values of these fields to their part of a spec. It omits defaults, because an older node refuses the fields. */
+/** Converts the values of these fields to their part of a spec. */
 export const toHardware = ({ os, hardwareVersion, cpu, devices }: Values): Partial<VmSpec> => ({
-  os: os === "windows" ? os : undefined,
-  hardwareVersion: Number(hardwareVersion) > 1 ? Number(hardwareVersion) : undefined,
+  os,
+  hardwareVersion: Number(hardwareVersion),
   cpu: cpu?.trim(),
-  devices: devices?.trim() ? fromNumberPairs(devices) : undefined,
+  devices: fromNumberPairs(devices),
 });

@@ -68,7 +68,7 @@ function OwnCapacity({ capacity: { physical, bookable, allocated, closedHosts = 
   );
 }
 
-/** The capacity of the cluster's own hosts, and the cost of rented machines. A node of an older release reports no capacity. */
+/** The capacity of the cluster's own hosts, and the cost of rented machines. */
 export function Capacity({ capacity, providers }: { capacity?: ClusterCapacity; providers: Provider[] }) {
   const cost = providers.reduce((total, provider) => total + Number(provider.costMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);

@@ -1,15 +1,13 @@
 // The deleted volumes that can be brought back.
 import { purgeVolume, undeleteVolume } from "../../act/disk";
-import { ApiError } from "../../api/call";
 import type { DeletedVolume } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { text } from "../../text/more";
 import { Command, allProjects, novacron } from "../../ui/command";
-import { useFetch } from "../../ui/fetch";
 import { type Column, Table } from "../../ui/table";
 import { Time, formatDuration } from "../../ui/time";
 import { mib } from "../../ui/units";
-import { listPath, readAll } from "../backups/data";
+import { listPath, useList } from "../backups/data";
 
 const t = text.deletedVms;
 const TITLE = text.volumes.deleted;
@@ -40,15 +38,8 @@ const COLUMNS: Column<DeletedVolume>[] = [
   },
 ];
 
-/** A node of an older release lacks the list. */
-const read = (path: string, signal: AbortSignal) =>
-  readAll<DeletedVolume>(path, "deletedVolumes", signal).catch((error: unknown) => {
-    if (error instanceof ApiError && error.status === 404) return [];
-    throw error;
-  });
-
 export function DeletedVolumes() {
-  const rows = useFetch(listPath("-", "deleted-volumes"), { read, kinds: ["volume", "deleted volume"], pollMs: POLL_MS }).value;
+  const rows = useList<DeletedVolume>(listPath("-", "deleted-volumes"), "deletedVolumes", ["volume", "deleted volume"], POLL_MS);
   if (!rows?.length) return null;
 
   return (
