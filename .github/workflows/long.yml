@@ -33,7 +33,6 @@ jobs:
     timeout-minutes: 180
     env:
       CARGO_INCREMENTAL: 0
-      CARGO_PROFILE_DEV_DEBUG: 0
     steps:
       - uses: actions/checkout@v4
         with:
