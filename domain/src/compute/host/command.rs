@@ -9,7 +9,7 @@ use crate::{
     Draft, Fence,
     device::Stock,
     id::{BootId, HostId, OperationId, PoolId, VmId},
-    label::{self, LabelKey},
+    label::LabelKey,
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     Draft, Feature, Fence, State,
-    disk::{self, Layer},
+    disk::Layer,
     host::Shortage,
     id::{InstanceId, NodeId, OperationId},
     limit,

@@ -13,7 +13,7 @@ use super::{
 use crate::{
     Draft, Revision, State,
     id::{HostId, OperationId, VmId},
-    label::{self, Labels},
+    label::Labels,
     name::Name,
     operation::CopyOverrides,
     port::Publish,

@@ -16,7 +16,7 @@ use crate::{
     Draft, Feature, Revision, State,
     conflicts::Act,
     deleted_vm,
-    disk::{self, CopyLocation, DiskPlace, OwnsDisks},
+    disk::{CopyLocation, DiskPlace, OwnsDisks},
     hooks,
     host::Evidence,
     id::{OperationId, VmId},

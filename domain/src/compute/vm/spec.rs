@@ -13,11 +13,7 @@ use super::{
     hardware::{DiskBus, Firmware, HardwareVersion, Os, is_default},
 };
 use crate::{
-    label::{self, Labels},
-    name::Name,
-    port::Publish,
-    prefix::Prefix,
-    rental::RentalPolicy,
+    label::Labels, name::Name, port::Publish, prefix::Prefix, rental::RentalPolicy,
     variants::variants,
 };
 
