@@ -1,8 +1,11 @@
 //! Long random histories. A `RandomCluster` applies one pseudo-random sequence of commands and faults for each seed.
 //! The effect of an entry at a given protocol must never change. A history's hash (`chain`) covers every row that an
 //! entry changed. The snapshot has the hashes of the releases: 1233af9 for protocol 4, a5b2af1b for 5, 7dfe8d85
-//! for 6 and 805f2c5b for 7. If one of these lines (protocol, seed, hash) changes, nodes of that release would diverge
-//! from this one.
+//! for 6, 805f2c5b for 7 and 907d1eed for 8. If one of these lines (protocol, seed, hash) changes, nodes of that release
+//! would diverge from this one.
+//!
+//! Histories with all commands change with each new command. So those of older protocols are stored as bytes, which
+//! 907d1eed has written: 9 histories for each protocol, each in two halves and with an upgrade at its end.
 //!
 //! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test state_machine history::`
 
@@ -10,11 +13,19 @@ use std::{collections::BTreeMap, fmt::Write as _};
 
 use novacron_domain::{
     State,
-    cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
+    cluster::{PROTOCOL_OLDEST, PROTOCOL_PREVIOUS, PROTOCOL_VERSION},
+    codec::decode,
     invariant,
+    state::Loader,
 };
 
 use crate::{cases::cases, random_cluster::RandomCluster};
+
+#[allow(clippy::duplicate_mod, reason = "`recorded` keeps it private")]
+#[path = "recorded/history.rs"]
+mod history;
+
+const OLD_HISTORIES: &str = "tests/recorded/random-4-to-7.zst";
 
 fn env_u64(variable: &str, default: u64) -> u64 {
     std::env::var(variable).map_or(default, |text| text.parse().unwrap())
@@ -27,7 +38,7 @@ fn hashes_of_long_histories_are_stable() {
     let mut table = String::new();
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     let mut operation_counts: BTreeMap<String, u32> = BTreeMap::new();
-    for protocol in PROTOCOL_OLDEST..=PROTOCOL_VERSION {
+    for protocol in PROTOCOL_OLDEST..=PROTOCOL_PREVIOUS {
         for seed in 0..seeds {
             let mut cluster = RandomCluster::new(seed, protocol);
             for step in 0..steps {
@@ -60,9 +71,14 @@ fn hashes_of_long_histories_are_stable() {
     }
 }
 
-/// From protocol 6 on, each rented machine has one charge, with the VM's end and at least the machine's price.
+#[test]
+fn hashes_of_old_histories_with_all_commands_are_stable() {
+    history::replay!(novacron_domain, OLD_HISTORIES);
+}
+
+/// Each rented machine has one charge, with the VM's end and at least the machine's price.
 fn assert_charges_match_rentals(state: &State, what: &str) {
-    let instances = state.instances.values().filter(|_| state.protocol_version >= 6);
+    let instances = state.instances.values();
     let rented: Vec<_> = instances.filter_map(|it| Some((it, it.rental.as_ref()?))).collect();
     assert_eq!(state.charges.values().filter(|it| !it.is_hold()).count(), rented.len(), "{what}");
     for (instance, rental) in rented {
@@ -73,36 +89,59 @@ fn assert_charges_match_rentals(state: &State, what: &str) {
     }
 }
 
-/// Every third cluster starts at the oldest protocol and is upgraded halfway.
+fn check_invariants(cluster: &RandomCluster, what: &str) {
+    if let Err(broken) = invariant::check(cluster.state()) {
+        let last = cluster.entries.last().map(|entry| &entry.envelope.command);
+        panic!("{what}: {broken} after {last:?}");
+    }
+    assert_charges_match_rentals(cluster.state(), what);
+}
+
 #[test]
 fn invariants_hold_in_random_histories() {
-    let (seeds, steps) =
-        (env_u64("HISTORY_SEEDS", cases(12).into()), env_u64("HISTORY_STEPS", 600));
+    let seeds = env_u64("HISTORY_SEEDS", cases(12).into());
+    let steps = env_u64("HISTORY_STEPS", 600);
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..seeds {
-        let is_old = seed % 3 == 1;
-        let protocol = if is_old { PROTOCOL_OLDEST } else { PROTOCOL_VERSION };
-        let mut cluster = RandomCluster::with_all_commands(seed, protocol);
+        let mut cluster = RandomCluster::with_all_commands(seed, PROTOCOL_VERSION);
         for step in 1..=steps {
-            if is_old && step == steps / 2 {
-                cluster.upgrade();
-            }
-            if !is_old && step % 250 == 0 {
+            if step % 250 == 0 {
                 cluster.restore();
             }
             cluster.step();
             if step % 10 == 0 {
-                let last = cluster.entries.last().map(|entry| &entry.envelope.command);
-                let checked = invariant::check(cluster.state());
-                checked.unwrap_or_else(|broken| {
-                    panic!("seed {seed}, step {step}: {broken} after {last:?}")
-                });
-                assert_charges_match_rentals(cluster.state(), &format!("seed {seed}, step {step}"));
+                check_invariants(&cluster, &format!("seed {seed}, step {step}"));
             }
         }
-        cluster.accepted.iter().for_each(|(label, n)| *accepted.entry(label).or_default() += n);
+        for (label, count) in &cluster.accepted {
+            *accepted.entry(label).or_default() += count;
+        }
     }
     println!("{accepted:#?}");
+}
+
+/// Continues the recorded histories of older protocols from their middle, with the newest protocol.
+#[test]
+fn invariants_hold_after_an_upgrade() {
+    let mut histories = history::read(OLD_HISTORIES);
+    histories.retain(|history| history.name.ends_with("second half"));
+    let count = usize::try_from(cases(16)).unwrap();
+    let stride = (histories.len() / count).max(1);
+
+    for (seed, history) in (0..).zip(histories.iter().step_by(stride)) {
+        let mut loader = Loader::default();
+        for record in &history.records {
+            loader.push(decode(record).unwrap()).unwrap();
+        }
+
+        let mut cluster = RandomCluster::upgraded(loader.finish().unwrap(), seed);
+        for step in 0..300 {
+            if step % 10 == 0 {
+                check_invariants(&cluster, &format!("{}, step {step}", history.name));
+            }
+            cluster.step();
+        }
+    }
 }
 
 #[test]

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use novacron_domain::{
     Applier, State,
-    cluster::ClusterCommand,
+    cluster::{ClusterCommand, PROTOCOL_OLDEST, PROTOCOL_PREVIOUS},
     envelope::{Command, Envelope},
     host::{Evidence, Fencing, Grant, HostCommand, Schedule, Status as HostStatus},
     id::{Digest, HostId, PoolId},
@@ -20,6 +20,7 @@ use novacron_domain::{
     name::Name,
     operation::{Class, CopyOverrides, OperationCommand, Status},
     principal::{Access, Principal},
+    proposal,
     rejected::Reason,
     setting::{Key, SettingCommand},
     vm::{Desired, Failover, RunPolicy, SpecPatch, Vm, VmCommand, awaits_failover},
@@ -83,7 +84,6 @@ pub struct RandomCluster {
     now_ms: u64,
     /// The wall time less `now_ms`. It grows while the cluster has no leader.
     wall_offset_ms: u64,
-    protocol: u32,
     /// Whether it uses commands added after the first release. If not, its history is the same in every release.
     uses_all_commands: bool,
     /// Whether all actions of hosts succeed.
@@ -98,10 +98,10 @@ pub struct RandomCluster {
 impl RandomCluster {
     /// A cluster that uses only the commands of the first release.
     pub fn new(seed: u64, protocol: u32) -> RandomCluster {
-        RandomCluster::from_world(World::at_protocol(protocol), seed, protocol)
+        RandomCluster::from_world(World::at_protocol(protocol), seed)
     }
 
-    fn from_world(mut world: World, seed: u64, protocol: u32) -> RandomCluster {
+    fn from_world(mut world: World, seed: u64) -> RandomCluster {
         for (key, value) in [
             (Key::FailoverByGuard, 1),
             (Key::OperationRetries, 3),
@@ -117,7 +117,6 @@ impl RandomCluster {
             applier,
             now_ms,
             wall_offset_ms: FIRST_WALL_MS,
-            protocol,
             uses_all_commands: false,
             is_healthy: false,
             unreachable_host: None,
@@ -183,7 +182,7 @@ impl RandomCluster {
             Access::Node => Principal::Node(1),
             Access::Role(_) | Access::Token | Access::Init => Principal::Credential(id(1)),
         };
-        if command.protocol() > self.protocol {
+        if !self.would_propose(&command) {
             return;
         }
         let (at_ms, wall_ms) = (self.now_ms, self.wall_ms());
@@ -205,6 +204,20 @@ impl RandomCluster {
             }
         }
         self.entries.push(Entry { index, envelope, chain: self.state().chain });
+    }
+
+    /// Whether a node that has the protocol in force would propose the command.
+    fn would_propose(&self, command: &Command) -> bool {
+        // Below the previous release's protocol only `new` generates commands. Two of those came with protocol 5.
+        match self.state().protocol_version {
+            PROTOCOL_OLDEST => !matches!(
+                command,
+                Command::Host(HostCommand::Away { .. })
+                    | Command::Vm(VmCommand::Reboot { force: true, .. })
+            ),
+            ..PROTOCOL_PREVIOUS => true,
+            _ => proposal::check(self.state(), command).is_ok(),
+        }
     }
 
     fn random_host(&mut self) -> HostId {

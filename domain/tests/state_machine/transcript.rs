@@ -13,7 +13,7 @@ use std::{
 
 use novacron_domain::{
     State,
-    cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
+    cluster::{PROTOCOL_OLDEST, PROTOCOL_PREVIOUS, PROTOCOL_VERSION},
     credential::CredentialCommand,
     envelope::{Command, Outcome},
     host::{Fencing, Grant, HostCommand, Schedule},
@@ -53,7 +53,7 @@ fn hashes_of_transcripts_are_stable() {
     for file in transcript_files() {
         let text = fs::read_to_string(&file).unwrap();
         let subject = file.file_stem().unwrap().to_str().unwrap();
-        for protocol in PROTOCOL_OLDEST..=PROTOCOL_VERSION {
+        for protocol in PROTOCOL_OLDEST..=PROTOCOL_PREVIOUS {
             let mut interpreter = Interpreter::at_protocol(protocol);
             play(&text, &mut interpreter);
             let _ = writeln!(table, "{subject} {protocol} {}", interpreter.world.state.chain);

@@ -1,10 +1,10 @@
 //! Small values: names, months, terms, traces and messages.
 
 use novacron_domain::{
-    Feature, Revision,
+    Revision,
     codec::{decode, encode},
     cost::{BudgetUse, Month, Payer, describe_budget_use, without_amounts},
-    label::{self, LabelKey},
+    label::LabelKey,
     name::Name,
     network::Prefix,
     remote::{Standing, Term},
@@ -48,22 +48,16 @@ fn refusals_that_differ_in_the_taken_amount_have_the_same_parts() {
 
 #[test]
 fn kubernetes_style_keys_are_accepted() {
-    // Each key with the oldest protocol that accepts it.
-    let good = [
-        ("tier", 4),
-        ("a-1-", 4),
-        ("Env", 5),
-        ("team_name", 5),
-        ("app.kubernetes.io/name", 5),
-        (&"x".repeat(63), 4),
-        (&"x".repeat(317), 5),
-    ];
-    for (text, since) in good {
-        let key = LabelKey::new(text).unwrap();
-        assert_eq!(
-            (key.as_str(), label::required_feature([&key]).map_or(4, Feature::protocol)),
-            (text, since)
-        );
+    for good in [
+        "tier",
+        "a-1-",
+        "Env",
+        "team_name",
+        "app.kubernetes.io/name",
+        &"x".repeat(63),
+        &"x".repeat(317),
+    ] {
+        assert_eq!(LabelKey::new(good).unwrap().as_str(), good);
     }
     for bad in ["", "a b", "a=b", "a:b", "a!", "ä", "a\0", "a,b", &"x".repeat(318)] {
         assert!(LabelKey::new(bad).is_err(), "{bad:?}");

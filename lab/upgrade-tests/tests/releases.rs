@@ -28,12 +28,14 @@ use novacron_domain as next;
 #[cfg(all(clippy, has_previous))]
 use novacron_domain as previous;
 use novacron_domain::{
-    cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
+    cluster::{PROTOCOL_PREVIOUS, PROTOCOL_VERSION},
     codec::encode,
 };
 use random_cluster::RandomCluster;
 
 const STEPS: usize = 600;
+/// Random histories of the protocols before the previous release's.
+const OLD_HISTORIES: &str = "../../domain/tests/recorded/random-4-to-7.zst";
 
 /// Runs random histories at each protocol through this release and another one. Both must have the same hash after each
 /// entry. Halfway through a history, the other release restarts from a snapshot of this one.
@@ -72,19 +74,22 @@ macro_rules! check {
 #[test]
 fn the_next_release_agrees_at_every_protocol() {
     assert_eq!(next::event::KINDS.len(), novacron_domain::event::KINDS.len() + 1);
-    check!(next, (PROTOCOL_OLDEST..=PROTOCOL_VERSION));
+    check!(next, (PROTOCOL_PREVIOUS..=PROTOCOL_VERSION));
+    history::replay!(next, OLD_HISTORIES);
 }
 
 #[test]
 #[cfg(has_previous)]
-fn the_previous_release_agrees_at_its_protocols() {
-    check!(previous, (PROTOCOL_OLDEST..=previous::cluster::PROTOCOL_VERSION));
+fn the_previous_release_agrees_at_its_protocol() {
+    assert_eq!(previous::cluster::PROTOCOL_VERSION, PROTOCOL_PREVIOUS);
+    check!(previous, [PROTOCOL_PREVIOUS].into_iter());
 }
 
 #[test]
 #[cfg(has_previous)]
 fn the_previous_release_has_the_recorded_hashes() {
     history::replay!(previous, "../../domain/tests/recorded/protocol-7.zst");
+    history::replay!(previous, OLD_HISTORIES);
 }
 
 #[test]

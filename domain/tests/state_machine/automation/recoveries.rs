@@ -90,7 +90,7 @@ fn with_new_host(mut world: World) -> World {
     set_opt_ins(&mut world, NEW_HOST, &[Capability::Backup, Capability::MigrateLayers]);
 
     let host = &world.state.hosts[&id(NEW_HOST)];
-    let report = host.bridge_report(&world.state, Some([].into())).unwrap();
+    let report = host.bridge_report(Some([].into())).unwrap();
     send(&mut world, Command::Host(report)).unwrap();
     world
 }

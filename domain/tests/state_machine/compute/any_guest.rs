@@ -1,7 +1,6 @@
 //! Hardware version 2, the baseline CPU, CDs and devices.
 
 use novacron_domain::{
-    Feature,
     device::{Stock, device_refusal, keeps_device_reserve},
     envelope::Command,
     host::{Capability, HostCommand},
@@ -128,8 +127,7 @@ fn new_vms_are_checked() {
         (VmSpec { unattend: "<unattend/>".to_owned(), ..spec() }, "only for Windows"),
         (VmSpec { os: Os::Windows, time_zone: "../etc".to_owned(), ..spec() }, "not a time zone"),
     ] {
-        check(&world, new_vm(spec.clone()), expected);
-        assert_eq!(new_vm(spec).protocol(), Feature::AnyGuest.protocol());
+        check(&world, new_vm(spec), expected);
     }
 }
 

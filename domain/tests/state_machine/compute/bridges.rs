@@ -21,33 +21,19 @@ fn on_bridges(names: &[&str]) -> VmSpec {
 
 fn report_bridges(world: &mut World, host: u128, names: &[&str]) {
     let found = Some(names.iter().map(|name| name.parse().unwrap()).collect());
-    let report = world.state.hosts[&id(host)].bridge_report(&world.state, found).unwrap();
+    let report = world.state.hosts[&id(host)].bridge_report(found).unwrap();
     world.apply_as_node(Command::Host(report)).unwrap();
 }
 
 #[test]
 fn names_are_those_of_linux_or_of_older_releases() {
-    // The name, and the protocol that a VM on this bridge needs. `None`: the name is refused.
-    let cases = [
-        ("br0", Some(4)),
-        ("br-production-lan", Some(4)),
-        ("br_lan", Some(6)),
-        ("brDMZ", Some(6)),
-        ("vmbr0.100", Some(6)),
-        ("brücke", Some(6)),
-        ("br_456789012345", Some(6)),
-        ("br_4567890123456", None),
-        ("", None),
-        (".", None),
-        ("..", None),
-        ("a/b", None),
-        ("eth0:1", None),
-        ("a b", None),
-        ("a\0", None),
-    ];
-    for (text, expected) in cases {
-        let protocol = BridgeName::new(text).map(|_| update(on_bridges(&[text]), false).protocol());
-        assert_eq!(protocol.ok(), expected, "{text:?}");
+    for text in
+        ["br0", "br-production-lan", "br_lan", "brDMZ", "vmbr0.100", "brücke", "br_456789012345"]
+    {
+        assert!(BridgeName::new(text).is_ok(), "{text:?}");
+    }
+    for text in ["br_4567890123456", "", ".", "..", "a/b", "eth0:1", "a b", "a\0"] {
+        assert!(BridgeName::new(text).is_err(), "{text:?}");
     }
 }
 
@@ -76,11 +62,9 @@ fn update_checks_only_new_bridges() {
 }
 
 #[test]
-fn bridges_are_reported_only_if_changed_and_understood() {
+fn bridges_are_reported_only_if_changed() {
     let found = || Some(["br0".parse().unwrap()].into());
-    let old = World::at_protocol(5);
-    assert_eq!(old.state.hosts[&id(1)].bridge_report(&old.state, found()), None);
     let mut world = World::new();
     report_bridges(&mut world, 1, &["br0"]);
-    assert_eq!(world.state.hosts[&id(1)].bridge_report(&world.state, found()), None);
+    assert_eq!(world.state.hosts[&id(1)].bridge_report(found()), None);
 }

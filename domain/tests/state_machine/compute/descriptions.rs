@@ -81,7 +81,6 @@ fn descriptions_change_while_the_vm_runs() {
 fn older_clients_and_new_leases_keep_the_new_fields() {
     let mut world = with_running_vms(&[(1, 1)]);
     for command in describe("notes") {
-        assert_eq!(command.protocol(), 6);
         world.apply_as_admin(command).unwrap();
     }
     let mut full = VmSpec::clone(&world.state.vms[&id(1)].spec);

@@ -1,7 +1,6 @@
 //! Encrypted disks: who may have them, which key a driver is told, and that the secret behind their keys is never lost.
 
 use novacron_domain::{
-    Feature,
     data_key::{DataKeyCommand, Resealed},
     disk::{CopyReport, DiskOwner},
     envelope::Command,
@@ -103,10 +102,8 @@ fn new_disks_need_a_data_key_and_follow_their_project() {
         disk_limits: None,
     };
     strict.apply_as_admin(Command::Project(require)).unwrap();
-    let old = World::at_protocol(Feature::Encryption.protocol() - 1);
     for (world, encrypt, expected) in [
         (&World::new(), true, "novacron secret init"),
-        (&old, true, "needs protocol"),
         (&world(), true, ""),
         (&world(), false, ""),
         (&strict, true, ""),

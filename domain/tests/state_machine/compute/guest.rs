@@ -54,7 +54,7 @@ fn report_cpus(
 
 /// Reports what host `n`'s driver has found, as its node does.
 fn report_found(world: &mut World, n: u128, found: Cpus) -> Result<(), Rejected> {
-    let report = world.state.hosts[&id(n)].cpu_report(&world.state, found).unwrap();
+    let report = world.state.hosts[&id(n)].cpu_report(found).unwrap();
     world.apply_as_node(Command::Host(report)).map(drop)
 }
 
@@ -220,27 +220,21 @@ fn guest_with_host_cpu_migrates_only_to_a_cpu_with_all_its_features() {
 }
 
 #[test]
-fn features_and_limits_of_hosts_wait_for_protocol_7() {
-    let old = Cpus { own: "a".to_owned(), ..Cpus::UNKNOWN };
-    for found in [
-        Cpus { features: ["aes".to_owned()].into(), ..old.clone() },
-        Cpus { vcpus_max: 255, ..old.clone() },
-        Cpus { overhead_mib: 64, ..old.clone() },
-    ] {
-        let mut world = World::at_protocol(6);
-        let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
-        let report = Command::Host(HostCommand::Cpus { host, fence, cpus: found.clone() });
-        assert_eq!(report.protocol(), 7);
-        report_found(&mut world, 1, found.clone()).unwrap();
-        assert_eq!(world.state.hosts[&host].cpus(), &old);
-        world.state.protocol_version = 7;
-        report_found(&mut world, 1, found.clone()).unwrap();
-        assert_eq!(world.state.hosts[&host].cpus(), &found);
-    }
+fn hosts_report_features_and_limits() {
+    let plain = Cpus { own: "a".to_owned(), ..Cpus::UNKNOWN };
     let mut world = World::new();
+    for found in [
+        Cpus { features: ["aes".to_owned()].into(), ..plain.clone() },
+        Cpus { vcpus_max: 255, ..plain.clone() },
+        Cpus { overhead_mib: 64, ..plain.clone() },
+    ] {
+        report_found(&mut world, 1, found.clone()).unwrap();
+        assert_eq!(world.state.hosts[&id(1)].cpus(), &found);
+    }
+
     let features = (0..=limit::HOST_CPU_FEATURES_MAX).map(|n| n.to_string()).collect();
-    report_found(&mut world, 1, Cpus { features, ..old.clone() }).unwrap();
-    assert_eq!(world.state.hosts[&id(1)].cpus(), &old, "too many features count as unknown");
+    report_found(&mut world, 1, Cpus { features, ..plain.clone() }).unwrap();
+    assert_eq!(world.state.hosts[&id(1)].cpus(), &plain, "too many features count as unknown");
 }
 
 #[test]
@@ -293,41 +287,10 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
     assert!(world.state.instance_of(id(1)).unwrap().addresses.is_empty());
 }
 
-/// A command with a field that older nodes cannot decode requires protocol 5.
 #[test]
-fn new_spec_fields_require_protocol_5() {
-    // Begins like gzip data and is not text.
-    let compressed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
-    // The spec, and the lowest protocol that can carry it.
-    for (spec, expected) in [
-        (spec(), 4),
-        (VmSpec { user_data: "#cloud-config".to_owned().into(), ..spec() }, 4),
-        (VmSpec { user_data: UserData::from(compressed), ..spec() }, 5),
-        (VmSpec { cpu: "host".to_owned(), ..spec() }, 5),
-        (VmSpec { network_config: "version: 2".to_owned(), ..spec() }, 5),
-        (VmSpec { firmware: Firmware::Uefi, ..spec() }, 5),
-        (VmSpec { tpm: true, ..spec() }, 5),
-        (VmSpec { disk_bus: DiskBus::Sata, ..spec() }, 5),
-    ] {
-        let patch = SpecPatch { full_spec: Some(Box::new(spec.clone())), ..SpecPatch::default() };
-        let (vm, project, operation) = (id(1), name("default"), id(1));
-        let create = VmCommand::Create {
-            vm,
-            project,
-            name: name("web"),
-            spec: spec.into(),
-            start: true,
-            operation,
-        };
-        let update = VmCommand::Update { vm, patch: Box::new(patch), etag: None };
-        for command in [create, update] {
-            let command = Command::Vm(command);
-            assert_eq!(command.protocol(), expected, "{command:?}");
-        }
-    }
-    let mut world = World::at_protocol(PROTOCOL_OLDEST);
+fn only_protocol_4_refuses_nul_in_user_data() {
     let nul = || VmSpec { user_data: UserData::from(&b"a\0"[..]), ..spec() };
-    assert_eq!(create(&mut world, 1, nul()).unwrap_err().reason, Reason::Invalid);
-    world.state.protocol_version = PROTOCOL_VERSION;
-    create(&mut world, 1, nul()).unwrap();
+    let mut old = World::at_protocol(PROTOCOL_OLDEST);
+    assert_eq!(create(&mut old, 1, nul()).unwrap_err().reason, Reason::Invalid);
+    create(&mut World::new(), 1, nul()).unwrap();
 }

@@ -5,11 +5,9 @@
 
 use novacron_domain::{
     envelope::Command,
-    host::HostCommand,
     id::Digest,
     image::{File, FileKind, ImageCommand},
     instance::{InstanceCommand, PlacementProposal},
-    label::LabelKey,
     rejected::Rejected,
     vm::{SpecPatch, VmCommand, VmSpec},
 };
@@ -111,46 +109,4 @@ fn existing_vms_are_recounted_when_their_image_is_measured() {
     update(SpecPatch { memory_mib: Some(32), ..SpecPatch::default() }).unwrap();
     let refused = update(SpecPatch { memory_mib: Some(4_096), ..SpecPatch::default() });
     assert!(refused.unwrap_err().message.contains("enough free memory"));
-}
-
-/// Fields and label keys that protocol 4 cannot decode require protocol 5.
-#[test]
-fn new_fields_and_label_keys_require_protocol_5() {
-    let label = |key: &str| {
-        let labels = [(LabelKey::new(key).unwrap(), Some("x".to_owned()))].into();
-        Command::Host(HostCommand::Label { host: id(1), labels })
-    };
-    let vm = |change: fn(&mut VmSpec)| {
-        let mut whole = spec();
-        change(&mut whole);
-        let patch =
-            Box::new(SpecPatch { full_spec: Some(Box::new(whole)), ..SpecPatch::default() });
-        Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })
-    };
-    let env = || LabelKey::new("Env").unwrap();
-    // A command, and the lowest protocol that can carry it. Protocol 4 has no capitals or prefixes in label keys.
-    let table = [
-        (label("rack"), 4),
-        (label("topology.kubernetes.io/zone"), 5),
-        (vm(|spec| drop(spec.labels.insert(name("tier").into(), "x".into()))), 4),
-        (vm(|spec| drop(spec.labels.insert(LabelKey::new("Env").unwrap(), "x".into()))), 5),
-        (vm(|spec| spec.placement.domain = Some(name("rack").into())), 4),
-        (vm(|spec| spec.placement.domain = LabelKey::new("Rack").ok()), 5),
-        (
-            Command::Vm(VmCommand::Update {
-                vm: id(1),
-                patch: Box::new(SpecPatch {
-                    labels: Some([(env(), "x".into())].into()),
-                    ..SpecPatch::default()
-                }),
-                etag: None,
-            }),
-            5,
-        ),
-        (crate::world::create_image(), 4),
-        (Command::Image(ImageCommand::Measured { image: id(1), disk_mib: 1 }), 5),
-    ];
-    for (command, protocol) in table {
-        assert_eq!(command.protocol(), protocol, "{command:?}");
-    }
 }

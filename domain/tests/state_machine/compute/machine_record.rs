@@ -44,7 +44,6 @@ fn report(
     let machine = Some(Arc::new(machine));
     let report = Report { machine, failure, ..Report::new(row.id, row.fence, observed) };
     let command = Command::Instance(InstanceCommand::Report(vec![report]));
-    assert_eq!(command.protocol(), 6);
     world.apply_as_node(command).unwrap();
 }
 
@@ -121,7 +120,6 @@ fn a_new_type_must_hold_the_machines_disk() {
             tariff: Default::default(),
         };
         let set_offers = Command::Provider(set_offers);
-        assert_eq!(set_offers.protocol(), if per_cpu_mib > 0 { 6 } else { 5 });
         world.apply_as_node(set_offers).unwrap();
         let seen = MachineRecord { disk_mib, ..machine_record(&world, "m2") };
         report(&mut world, ObservedState::Running, seen, None);

@@ -51,7 +51,6 @@ fn voter_needed_for_quorum_is_not_removed() {
         let needed: BTreeSet<NodeId> = needed.iter().copied().collect();
         Command::Alert(AlertCommand::Voters { unreachable: 1, failure_tolerance: 0, needed })
     };
-    assert_eq!((voters(&[]).protocol(), voters(&[1]).protocol()), (PROTOCOL_OLDEST, 5));
     let remove = || Command::Node(NodeCommand::Remove { node: 1 });
     world.apply_as_node(voters(&[1])).unwrap();
     let refused = world.apply_as_admin(remove()).unwrap_err();

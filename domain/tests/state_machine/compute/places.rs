@@ -424,16 +424,6 @@ fn adoption_is_refused_on_a_host_that_does_not_fit() {
 }
 
 #[test]
-fn every_command_with_rules_or_an_end_needs_protocol_6() {
-    let ending = VmSpec { until_wall_ms: Some(1), ..spec() };
-    for spec in [demanding("eu"), demanding("+hipaa"), demanding("office=1"), ending] {
-        let commands = [creation("default", spec.clone()), cloning(spec.clone()), adoption(spec)];
-        assert_eq!(commands.map(|command| command.protocol()), [6; 3]);
-    }
-    assert_eq!([cloning(spec()), adoption(spec())].map(|command| command.protocol()), [5; 2]);
-}
-
-#[test]
 fn first_territories_come_with_protocol_6() {
     let mut raised = World::at_protocol(5);
     assert!(raised.state.territories.is_empty());

@@ -58,7 +58,6 @@ fn provider_stays_until_its_machines_are_released() {
 #[test]
 fn abandoned_vms_are_deleted_with_their_provider() {
     for (protocol, abandon) in [(6, true), (5, false)] {
-        assert_eq!(delete(abandon).protocol(), protocol);
         let mut world = with_deleting_vm(protocol, true);
         world.apply_as_admin(delete(abandon)).unwrap();
         assert!(world.state.vms.is_empty() && world.state.instances.is_empty());

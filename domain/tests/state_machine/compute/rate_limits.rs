@@ -10,15 +10,14 @@ use super::{descriptions::update, disks::add_running_vms, undelete::set_opt_ins}
 use crate::world::{World, id, name, spec};
 
 #[test]
-fn limits_need_protocol_8_and_a_capable_driver_and_leave_the_instance_alone() {
+fn limits_need_a_capable_driver_and_leave_the_instance_alone() {
     let nic = Nic::on(Network::Bridge(name("br0").into()));
     let plain = VmSpec { nics: vec![nic.clone()], ..spec() };
     let of_disks =
         VmSpec { disk_limits: DiskLimits { iops: 9, bandwidth_mib_s: 0 }, ..plain.clone() };
     let of_nic = VmSpec { nics: vec![Nic { bandwidth_mbit: Some(5), ..nic }], ..spec() };
 
-    // Under protocol 7, disk limits are never proposed, and a bandwidth on a bridge is refused as before.
-    assert_eq!(update(of_disks.clone(), false).protocol(), 8);
+    // Under protocol 7, a bandwidth on a bridge is refused.
     let mut old = add_running_vms(World::at_protocol(7), &[(1, 1)], &plain);
     let refusal = old.apply_as_admin(update(of_nic.clone(), false)).unwrap_err();
     assert_eq!(refusal.reason, Reason::Invalid);

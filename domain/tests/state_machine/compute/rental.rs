@@ -6,8 +6,7 @@
 //! 0.10/h in total. Prices are in micros: `rented_spec(90_000)` is a VM with 1 CPU that pays up to 0.09/h.
 
 use novacron_domain::{
-    Revision, State,
-    cluster::PROTOCOL_OLDEST,
+    State,
     envelope::Command,
     host::{Capability, Grant, HostCommand, Status},
     instance::{Action, Failure, InstanceCommand, ObservedState, Phase, PlacementProposal, Report},
@@ -328,18 +327,6 @@ fn placements_in_one_entry_respect_the_spending_limits() {
         assert_eq!(world.state.instances_on(id(ZONE)).count(), expected, "{project} {limit:?}");
         let rented = world.state.provider_spend(id(1));
         assert_eq!(rented.price_micros_per_hour, 10_000 * expected as u64);
-    }
-}
-
-/// Nodes of protocol 4 cannot decode the field `refused`.
-#[test]
-fn report_of_a_refusal_requires_protocol_5() {
-    for (refused, expected) in [(false, PROTOCOL_OLDEST), (true, 5)] {
-        let failure = Some(Failure { permanent: false, message: "full".to_owned(), refused });
-        let report =
-            Report { failure, ..Report::new(id(1), Revision::ZERO, ObservedState::Absent) };
-        let command = Command::Instance(InstanceCommand::Report(vec![report]));
-        assert_eq!(command.protocol(), expected, "refused: {refused}");
     }
 }
 

@@ -8,7 +8,7 @@ use novacron_domain::{
     id::OperationId,
     instance::{Awaited, InstanceCommand, ObservedState, PlacementProposal, Report},
     operation::{OperationCommand, Status},
-    vm::{Cpus, Phase, VmCommand},
+    vm::{Phase, VmCommand},
 };
 
 use crate::{
@@ -156,18 +156,5 @@ fn vm_that_has_only_waited_leaves_its_lost_host() {
 
         world.tick(21_000);
         assert_eq!(world.state.phase(&world.state.vms[&id(1)]), expected);
-    }
-}
-
-#[test]
-fn waits_and_lost_writes_need_protocol_8() {
-    for protocol in [7, 8] {
-        let mut world = World::at_protocol(protocol);
-        place(&mut world);
-        assert_eq!(wait(&world, 1).protocol(), 8);
-
-        let found = Cpus { loses_writes: true, vcpus_max: 1, ..Cpus::UNKNOWN };
-        let report = world.state.hosts[&id(1)].cpu_report(&world.state, found).unwrap();
-        assert_eq!(Command::Host(report).protocol(), protocol);
     }
 }

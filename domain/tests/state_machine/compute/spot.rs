@@ -59,7 +59,6 @@ fn preempt(world: &mut World, n: u128, operation: u128) {
         ..Report::new(row.id, row.fence, ObservedState::Absent)
     };
     let command = Command::Instance(InstanceCommand::Report(vec![report]));
-    assert_eq!(command.protocol(), 5);
     world.apply_as_node(command).unwrap();
 }
 

@@ -2,7 +2,6 @@
 
 use newtype_uuid::GenericUuid;
 use novacron_domain::{
-    Feature,
     backup::BackupCommand,
     backup_policy::Scheduler,
     backup_store::StoreCommand,
@@ -131,7 +130,7 @@ impl Walk {
             self.try_send(at, Command::Host(command));
         }
         let state = self.state(at);
-        let link = LinkReport { dials: state.has(Feature::Gates), ..link(n) };
+        let link = LinkReport { dials: state.protocol_version > 7, ..link(n) };
         if let Some(report) = state.link_report(&state.hosts[&host], link) {
             self.try_send(at, Command::Link(report));
         }

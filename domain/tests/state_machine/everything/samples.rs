@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use newtype_uuid::GenericUuid;
 use novacron_domain::conditional::Conditional;
-use novacron_domain::{alert::RuleCondition, operation::Status};
+use novacron_domain::{alert::RuleCondition, operation::Status, proposal};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -106,7 +106,7 @@ impl Walk {
                 *etag = row.map_or(*etag, |row| row.revision);
             }
             if self.is_true(at, &command)
-                && command.protocol() <= self.sites[at].state.protocol_version
+                && proposal::check(&self.sites[at].state, &command).is_ok()
             {
                 self.try_send(at, command);
             }

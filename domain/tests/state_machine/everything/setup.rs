@@ -144,7 +144,7 @@ impl Walk {
         (0..3).for_each(|_| walk.create_vm(0));
         walk.create_group(usize::from(seed.is_multiple_of(3)));
         (0..4).for_each(|_| walk.step(6));
-        if seed % 4 == 3 && protocol >= novacron_domain::Feature::AnyGuest.protocol() {
+        if seed % 4 == 3 && protocol > 6 {
             walk.rescue(0);
         }
         walk

@@ -38,9 +38,7 @@ impl Walk {
             }
             match self.rng.below(12) {
                 0..=2 => self.use_standby(at),
-                3 if self.state(at).has(novacron_domain::Feature::Imports)
-                    && self.rng.one_in(4) =>
-                {
+                3 if self.state(at).protocol_version > 7 && self.rng.one_in(4) => {
                     self.import_vm(at)
                 }
                 3 => self.create_vm(at),
@@ -119,10 +117,7 @@ impl Walk {
             }));
         }
 
-        if state.has(novacron_domain::Feature::ProjectMoves)
-            && row.desired != Desired::Running
-            && self.rng.one_in(2)
-        {
+        if state.protocol_version > 7 && row.desired != Desired::Running && self.rng.one_in(2) {
             let move_to = |project| {
                 Command::Vm(VmCommand::Move {
                     vm,
@@ -234,7 +229,7 @@ impl Walk {
             |it: &&Arc<novacron_domain::volume::Volume>| it.attached.is_none_or(|it| it.vm == vm);
         let volume = self.rng.choose(state.volumes.values().filter(is_free));
         let snapshot = self.rng.choose(state.snapshots_of(vm).map(|it| it.name.clone()));
-        if state.has(novacron_domain::Feature::SavedMemory) && self.rng.one_in(4) {
+        if state.protocol_version > 7 && self.rng.one_in(4) {
             let volume = self.new_id();
             return Some(Command::Snapshot(match self.rng.below(5) {
                 0 | 1 => {
@@ -254,7 +249,7 @@ impl Walk {
                 operation,
             },
             (2, _)
-                if state.has(novacron_domain::Feature::SavedMemory)
+                if state.protocol_version > 7
                     && state.snapshots_of(vm).all(|it| it.memory.is_none())
                     && at == 1 =>
             {
@@ -313,10 +308,7 @@ impl Walk {
                     _ => VolumeCommand::Undelete { volume, name: None },
                 }));
             }
-            (7, Some(row))
-                if row.attached.is_none()
-                    && state.has(novacron_domain::Feature::VolumeUndelete) =>
-            {
+            (7, Some(row)) if row.attached.is_none() && state.protocol_version > 7 => {
                 return Some(Command::Volume(VolumeCommand::SoftDelete {
                     volume: row.id,
                     etag: None,
@@ -340,7 +332,7 @@ impl Walk {
     }
 
     pub(super) fn purge_a_volume(&mut self, at: usize) {
-        if !self.state(at).has(novacron_domain::Feature::VolumeUndelete) {
+        if self.state(at).protocol_version < 8 {
             return;
         }
 

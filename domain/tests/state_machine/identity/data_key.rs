@@ -6,8 +6,9 @@
 //! `EtagMismatch` is the refusal for a command that is based on an outdated state.
 
 use novacron_domain::{
-    Feature, Revision,
+    Revision,
     backup_store::{NewStore, StoreCommand},
+    cluster::PROTOCOL_VERSION,
     codec,
     data_key::{DataKeyCommand, Resealed},
     envelope::{Command, Outcome},
@@ -214,7 +215,9 @@ fn rotation_never_undoes_a_concurrent_change() {
         object_lock: None,
         as_of: None,
     });
-    let (new, old) = (Feature::RemovedSecrets.protocol(), Feature::RemovedSecrets.protocol() - 1);
+    // Protocol 6 brings a removed secret back.
+    let new = PROTOCOL_VERSION;
+    let old = 6;
     let (all, others) = ("provider p1, issuer corp, store nas", "provider p1, store nas");
     // The changes between reading the secrets and the new key. Then the owners of secrets, or the one that refuses it.
     for (protocol, changes, expected) in [
@@ -249,7 +252,7 @@ fn rotation_never_undoes_a_concurrent_change() {
 #[test]
 fn backup_has_only_the_current_key_and_secrets() {
     let secret = |key, text: &str| Sealed { key, bytes: text.into() };
-    let mut world = world_with(Feature::Backups.protocol(), &secret(1, "first secret"));
+    let mut world = world_with(PROTOCOL_VERSION, &secret(1, "first secret"));
     for (version, text) in [(2, "second"), (3, "third")] {
         let create = DataKeyCommand::Create {
             version,
@@ -291,7 +294,7 @@ fn drivers_are_kept_after_a_rotation_but_not_after_new_credentials() {
         (&[Rotate, Update], false),
         (&[Update, Rotate], false),
     ] {
-        let mut world = world_with(Feature::Backups.protocol(), &sealed(1, 1));
+        let mut world = world_with(PROTOCOL_VERSION, &sealed(1, 1));
         let before = world.state.providers[&id(1)].clone();
         for step in steps {
             world.tick(1);

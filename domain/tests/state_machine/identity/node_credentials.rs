@@ -74,5 +74,4 @@ fn only_nodes_register_one_and_it_does_not_replace_the_last_admin() {
     let mut world = world("n2");
     assert_eq!(world.apply_as_admin(register()).unwrap_err().reason, Reason::PermissionDenied);
     assert_eq!(world.apply_as_admin(revoke(1)).unwrap_err().reason, Reason::LastAdmin);
-    assert_eq!(register().protocol(), 6);
 }

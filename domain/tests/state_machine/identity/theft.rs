@@ -98,7 +98,6 @@ fn run_node(world: &mut World, certificate: &str) {
 #[test]
 fn access_from_a_nodes_disk_ends_without_a_client() {
     let mut world = world();
-    assert_eq!(begin(true).protocol(), 8);
     assert_eq!(send(&mut world, 1, begin(true)), Err(Reason::PermissionDenied));
 
     send(&mut world, 9, begin(true)).unwrap();

@@ -17,9 +17,9 @@ use crate::{
         Step::{
             At, Delete, Do, Host, Place, Project, Refused, Run, Started, Stop, Use, Waits, With,
         },
-        allow_cloud, apply, assert_ledger_matches_rows, budget, check, check_in, cost_label,
-        create, delete, micros, move_clock, new_id, payer, place, reading, rented_micros, report,
-        report_started, stop, tariff, until, update, vm, with_cloud,
+        apply, assert_ledger_matches_rows, budget, check, check_in, create, delete, micros,
+        move_clock, new_id, payer, place, reading, rented_micros, report, report_started, stop,
+        tariff, until, update, vm, with_cloud,
     },
     random_cluster::Rng,
     world::{World, id, rented_spec, spec},
@@ -317,24 +317,6 @@ fn machines_of_protocol_5_count_from_the_upgrade() {
         Use("shop", ["24", "504", "744"]),
     ];
     check_in(with_cloud(5), steps);
-}
-
-/// Older nodes cannot decode the new fields, so a command that has one must not be proposed.
-#[test]
-fn budgets_ends_and_tariffs_require_protocol_6() {
-    for (command, protocol) in [
-        (budget("shop", "1"), 6),
-        (budget("shop", "none"), 6),
-        (budget("cloud", "1"), 6),
-        (cost_label("shop", "team"), 6),
-        (allow_cloud("shop"), 5),
-        (update(1, until("2026-12-02T00:00", vm(1))), 6),
-        (update(1, vm(1)), 5),
-        (reading("north", "1", tariff("0", "1")), 6),
-        (reading("north", "1", Tariff::default()), 5),
-    ] {
-        assert_eq!(command.protocol(), protocol, "{command:?}");
-    }
 }
 
 /// The payers of the random histories, and their budgets.

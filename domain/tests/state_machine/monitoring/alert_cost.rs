@@ -193,10 +193,6 @@ fn vm_alerts_while_its_host_is_in_another_country() {
 fn upgrade_adds_default_rules_unless_name_is_taken_or_limit_is_reached() {
     let new = World::new();
     let mut world = World::at_protocol(5);
-    for rule in ["budget-50", "prices-doubted", "vm-misplaced"] {
-        let command = AlertCommand::SetRule(Box::new(copy_of(&new, rule, "early")));
-        assert_eq!(Command::Alert(command).protocol(), 6, "{rule}");
-    }
     let mut untouched = World::at_protocol(5);
     untouched.raise_protocol(6);
     untouched.raise_protocol(7);

@@ -66,9 +66,8 @@ fn problems_of_a_node_alert_in_new_and_upgraded_clusters() {
 }
 
 #[test]
-fn problems_need_protocol_8_and_a_recent_report() {
+fn problems_need_a_recent_report() {
     let bad = with_problem(NodeProblemKind::Task);
-    assert_eq!(Command::Node(NodeCommand::Report(Box::new(bad.clone()))).protocol(), 8);
 
     let mut world = World::new();
     report(&mut world, &bad).unwrap();

@@ -1,4 +1,4 @@
-//! Commands of protocol 6 about prices, budgets, expiry and places. These methods extend `RandomCluster`.
+//! Commands about prices, budgets, expiry and places. These methods extend `RandomCluster`.
 
 use novacron_domain::{
     cost::{CostCommand, DAY_MS, HOUR_MS, HostPricePatch, StoppedBilling, Tariff},

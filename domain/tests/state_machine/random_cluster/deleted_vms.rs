@@ -1,4 +1,4 @@
-//! Commands of protocol 6 about deleted VMs, and the capabilities that let hosts retain and migrate disks.
+//! Commands about deleted VMs, and the capabilities that let hosts retain and migrate disks.
 
 use novacron_domain::{
     deleted_vm::DeletedVmCommand,

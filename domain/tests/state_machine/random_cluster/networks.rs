@@ -1,4 +1,4 @@
-//! Commands of protocol 6 about networks, NICs and external addresses. The values are few, so that they often collide.
+//! Commands about networks, NICs and external addresses. The values are few, so that they often collide.
 
 use std::net::Ipv4Addr;
 

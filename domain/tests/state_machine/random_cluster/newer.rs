@@ -5,8 +5,8 @@
 //! `TICK` if it finds nothing to act on. Hosts 1 to 3 are machines; 11 and 12 are the zones of provider 1.
 
 use novacron_domain::{
-    Applier,
-    cluster::{ClusterCommand, PROTOCOL_VERSION},
+    Applier, State,
+    cluster::{ClusterCommand, PROTOCOL_PREVIOUS, PROTOCOL_VERSION},
     disk::{Copies, CopyReport},
     envelope::Command,
     host::{Capability, Capacity, Grant, HostCommand, Schedule},
@@ -21,25 +21,25 @@ use novacron_domain::{
     volume::VolumeCommand,
 };
 
-use super::{LabelledCommand, RandomCluster, TICK};
+use super::{LabelledCommand, RandomCluster, Rng, TICK};
 use crate::{
     sample::commands,
-    world::{World, grant, health, id, name, rented_spec},
+    world::{FIRST_WALL_MS, World, grant, health, id, name, rented_spec},
 };
 
 const DAY_MS: u64 = 86_400_000;
 
 impl RandomCluster {
-    /// A cluster that uses all commands of its protocol. Every third seed also rents machines.
+    /// A cluster that uses all commands, at the protocol of this release or the previous one. Every third seed also rents
+    /// machines.
     pub fn with_all_commands(seed: u64, protocol: u32) -> RandomCluster {
+        assert!(protocol >= PROTOCOL_PREVIOUS, "older protocols have recorded histories");
         let mut world = World::at_protocol(protocol);
-        if protocol > 4 && seed.is_multiple_of(3) {
+        if seed.is_multiple_of(3) {
             world.add_provider();
         }
-        let mut cluster = RandomCluster {
-            uses_all_commands: true,
-            ..RandomCluster::from_world(world, seed, protocol)
-        };
+        let mut cluster =
+            RandomCluster { uses_all_commands: true, ..RandomCluster::from_world(world, seed) };
         for host in 1..=3 {
             let (label, command) = cluster.opt_ins(id(host), true);
             cluster.apply(label, command);
@@ -51,14 +51,28 @@ impl RandomCluster {
         cluster
     }
 
-    /// Raises the protocol to the newest.
-    pub fn upgrade(&mut self) {
+    /// A cluster that continues a state of an older protocol with all commands, after it has raised that to the newest.
+    pub fn upgraded(state: State, seed: u64) -> RandomCluster {
+        let now_ms = state.now_ms;
+        let mut cluster = RandomCluster {
+            rng: Rng(seed),
+            now_ms,
+            // A state before protocol 6 has no wall time.
+            wall_offset_ms: state.last_wall_ms.checked_sub(now_ms).unwrap_or(FIRST_WALL_MS),
+            applier: Applier::new(state),
+            uses_all_commands: true,
+            is_healthy: false,
+            unreachable_host: None,
+            accepted: Default::default(),
+            entries: Vec::new(),
+        };
+
         let to = PROTOCOL_VERSION;
         let report = HealthReport { protocol_max: to, ..health(1) };
-        self.apply("health", Some(Command::Node(NodeCommand::Report(Box::new(report)))));
-        self.apply("raise", Some(Command::Cluster(ClusterCommand::Raise { to })));
-        assert_eq!(self.state().protocol_version, to);
-        self.protocol = to;
+        cluster.apply("health", Some(Command::Node(NodeCommand::Report(Box::new(report)))));
+        cluster.apply("raise", Some(Command::Cluster(ClusterCommand::Raise { to })));
+        assert_eq!(cluster.state().protocol_version, to);
+        cluster
     }
 
     /// Restores the cluster from a backup of its current state.
@@ -70,16 +84,16 @@ impl RandomCluster {
     }
 
     pub(super) fn newer_command(&mut self) -> LabelledCommand {
-        if self.protocol >= 6 && self.rng.one_in(5) {
+        if self.rng.one_in(5) {
             return self.cost_command();
         }
-        if self.protocol >= 6 && self.rng.one_in(8) {
+        if self.rng.one_in(8) {
             return self.deleted_vm_command();
         }
-        if self.protocol >= 6 && self.rng.one_in(8) {
+        if self.rng.one_in(8) {
             return self.vm_change();
         }
-        if self.protocol >= 6 && self.rng.one_in(6) {
+        if self.rng.one_in(6) {
             return self.network_command();
         }
         match self.rng.below(24) {
@@ -110,11 +124,9 @@ impl RandomCluster {
             spec.labels = [(name("tier").into(), "gold".to_owned())].into();
             spec.placement.apart_from = spec.labels.clone();
         }
-        if self.protocol >= 6 {
-            self.add_end_and_demands(spec);
-            if self.state().image_named(&name("empty0")).is_some() && self.rng.one_in(2) {
-                spec.image = name("empty0");
-            }
+        self.add_end_and_demands(spec);
+        if self.state().image_named(&name("empty0")).is_some() && self.rng.one_in(2) {
+            spec.image = name("empty0");
         }
         spec.deletion_protection = self.rng.one_in(30);
     }
@@ -217,13 +229,9 @@ impl RandomCluster {
         }
         let removed: Vec<_> = self.state().files_to_remove(host).collect();
         if !removed.is_empty() && self.rng.one_in(2) {
-            if self.protocol >= 6 {
-                let fence = self.state().hosts[&host].fence;
-                let removed = VolumeCommand::FilesRemoved { host, fence, files: removed };
-                return ("removed", Some(Command::Volume(removed)));
-            }
-            let removed = removed.into_iter().map(|files| (files.owner, files.copy)).collect();
-            return ("removed", Some(Command::Volume(VolumeCommand::Removed(removed))));
+            let fence = self.state().hosts[&host].fence;
+            let removed = VolumeCommand::FilesRemoved { host, fence, files: removed };
+            return ("removed", Some(Command::Volume(removed)));
         }
         let tasks: Vec<_> = self.state().files_to_copy(host).collect();
         let Some(task) = self.rng.choose(tasks) else { return TICK };

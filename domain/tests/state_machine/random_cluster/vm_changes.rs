@@ -1,4 +1,4 @@
-//! Commands of protocol 6 that rename and rebuild VMs, and change the CPU overcommit and the bridges of hosts.
+//! Commands that rename and rebuild VMs, and change the CPU overcommit and the bridges of hosts.
 
 use novacron_domain::{
     envelope::Command,

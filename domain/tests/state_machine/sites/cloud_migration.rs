@@ -659,18 +659,6 @@ fn guest_needs_a_loader_for_the_firmware_of_its_target() {
 }
 
 #[test]
-fn boot_loaders_need_protocol_7() {
-    let both = BootDisk { has_both_loaders: true, ..DISK };
-    let options = Options { is_target_uefi: Some(false), ..to_cloud() }.into();
-    for command in [
-        CloudCommand::Begin { vm: id(1), options, operation: id(2), target: (id(3), id(4)) },
-        CloudCommand::Report(id(2), CloudReport::Prepared(both)),
-    ] {
-        assert_eq!(Command::CloudMigration(command).protocol(), 7);
-    }
-}
-
-#[test]
 fn end_of_the_vm_cancels_its_migration_at_any_step() {
     for (mut world, options) in
         [(at_home(), to_cloud()), (rented(), to_cloud()), (rented(), to_own())]

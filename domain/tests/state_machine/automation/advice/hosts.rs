@@ -32,14 +32,8 @@ fn only_a_new_cluster_rebalances_by_itself() {
     assert_eq!(World::new().state.rebalance_mode(), AdviceMode::Apply);
     for protocol in [4, 5] {
         let mut world = World::at_protocol(protocol);
-        assert_eq!(world.state.rebalance_mode(), AdviceMode::Off);
         world.raise_protocol(6);
         assert_eq!(world.state.rebalance_mode(), AdviceMode::Advise);
-    }
-    for command in
-        [setting(Key::Rebalance, 0), setting(Key::ConsolidatePercent, 5), automatic("", 5)]
-    {
-        assert_eq!(command.protocol(), 6);
     }
 }
 
@@ -142,7 +136,6 @@ fn host_and_vm_rest_for_an_hour_before_protocol_8() {
 fn add_host_advice_cannot_be_applied_and_a_migration_replaces_it() {
     let proposal = Box::new(moves(1, HostGoal::AddHost, &[]));
     let add_host = Command::Advice(AdviceCommand::Relieve { proposal, seed: id(0) });
-    assert_eq!(add_host.protocol(), 8);
 
     let mut fleet =
         check([Do(setting(Key::ConsolidatePercent, 100)), Run(1, vm(1), 1), Do(add_host)]);

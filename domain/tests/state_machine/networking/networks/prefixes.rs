@@ -178,7 +178,6 @@ fn hosts_keep_their_numbers_and_need_keys_of_their_own() {
     check_refused(report_link(&mut world, 2, link(1)), Reason::Invalid, "that of another host");
     let host = world.state.hosts[&id(1)].clone();
     assert_eq!(world.state.link_report(&host, link(1)), None);
-    assert_eq!(World::at_protocol(5).state.link_report(&host, link(1)), None);
     report_link(&mut world, 1, link(7)).unwrap();
     world.tick(600_000);
     admin(&mut world, Command::Host(HostCommand::Remove { host: id(2) })).unwrap();
@@ -232,15 +231,6 @@ fn vms_of_a_network_and_of_labels_are_listed_by_name() {
         let found = state.vms_labelled(&name("default"), &labels(text));
         assert!(found.iter().map(|vm| vm.id).eq(vms.iter().copied().map(id)), "{text}");
     }
-}
-
-#[test]
-fn samples_need_protocol_6() {
-    assert!(sample::networks::commands().iter().all(|command| command.protocol() == 6));
-    for text in ["lab", "nat mbit:1", "bridge:br0 mac:52:54:00:00:00:01", "nat publish:80"] {
-        assert_eq!((create(1, text).protocol(), update(1, text).protocol()), (6, 6), "{text}");
-    }
-    assert_eq!(create(1, "nat bridge:br0").protocol(), 4);
 }
 
 /// The rows also show that prefixes, numbers and addresses are drawn as before.

@@ -68,10 +68,20 @@ fn backup_of_protocol_6_keeps_the_identity_too() {
     let mut world = with_volume();
     let backup = back_up(&mut world);
     let new = Manifest::clone(&world.state.backups[&backup].manifest);
-    let old = Manifest { id: new_id(), ..new.for_protocol_of(&World::at_protocol(6).state) };
+    let mut old = Manifest {
+        id: new_id(),
+        first_id: None,
+        first_name: None,
+        owner: None,
+        was_on: None,
+        ..new
+    };
+    for volume in &mut old.volumes {
+        volume.first_id = None;
+    }
+
     let (backup, backups) = (old.id, vec![(old, 5)]);
     let found = Command::Backup(BackupCommand::Found { store: name("vault"), backups });
-    assert_eq!(found.protocol(), 6);
     send(&mut world, found).unwrap();
     let vm = restore_as(&mut world, backup, "copy");
     assert_eq!(identity(&world, vm), identity(&world, id(1)));

@@ -195,16 +195,3 @@ fn older_drivers_get_neither_volumes_nor_reuse() {
         assert_eq!(world.state.can_receive_replica(vm(&world), host), older != 2);
     }
 }
-
-#[test]
-fn capability_is_neither_reported_nor_accepted_before_protocol_7() {
-    let mut world = World::at_protocol(6);
-    let host = world.state.hosts[&id(1)].clone();
-    for report in host.capability_reports(&world.state, &Default::default()) {
-        send(&mut world, Command::Host(report)).unwrap();
-    }
-    assert!(!world.state.hosts[&host.id].supports(Capability::ReplicaVolumes));
-    let has = [Capability::ReplicaVolumes].into();
-    let report = Command::Host(HostCommand::OptIns { host: host.id, fence: host.fence, has });
-    assert_eq!(report.protocol(), 7);
-}
