@@ -4866,7 +4866,7 @@ var hardwareFields = (initial) => [
   { name: "devices", label: t16.passed, hint: t16.passedHint, format: [NUMBER_PAIRS, t16.noCounts] }
 ];
 var toHardware = ({ os, hardwareVersion, cpu: cpu2, devices: devices2 }) => ({
-  os,
+  os: os === "windows" ? os : "linux",
   hardwareVersion: Number(hardwareVersion),
   cpu: cpu2?.trim(),
   devices: fromNumberPairs(devices2)

@@ -43,7 +43,7 @@ export const hardwareFields = (initial: Values): FieldSpec[] => [
 
 /** Converts the values of these fields to their part of a spec. */
 export const toHardware = ({ os, hardwareVersion, cpu, devices }: Values): Partial<VmSpec> => ({
-  os,
+  os: os === "windows" ? os : "linux",
   hardwareVersion: Number(hardwareVersion),
   cpu: cpu?.trim(),
   devices: fromNumberPairs(devices),
