@@ -81,7 +81,7 @@ impl Attempt<'_> {
     }
 
     async fn record(&self, report: Report) {
-        self.context.record(self.state, self.store, report).await;
+        self.context.record(self.store, report).await;
     }
 
     async fn list(&self) -> Result<(Vec<Entry>, StoreUsage), Setback> {
