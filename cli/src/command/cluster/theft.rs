@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use client::v1::{
-    self, clusters_client::ClustersClient, credentials_client::CredentialsClient,
-    operations_client::OperationsClient, upkeep_client::UpkeepClient,
+    self, credentials_client::CredentialsClient, operations_client::OperationsClient,
+    upkeep_client::UpkeepClient,
 };
 use tokio::time::{Instant, sleep};
 
