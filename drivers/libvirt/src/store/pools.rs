@@ -28,7 +28,6 @@ use super::{
 };
 use crate::{
     disk::disk_space,
-    libvirt::error::io,
     store::path::{DiskPath, Kind},
 };
 
