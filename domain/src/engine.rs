@@ -19,3 +19,4 @@ pub mod request;
 pub(crate) mod resource;
 pub mod resting;
 pub mod state;
+mod thread_safe;

@@ -6,6 +6,7 @@ pub(crate) use facts::Facts;
 
 use serde::{Deserialize, Serialize};
 
+use super::thread_safe::thread_safe;
 use crate::{
     Draft, Revision, State, advice, alert, audit, authority, backup, backup_policy, backup_store,
     canary, cloud_migration, cluster, conditional, cost, credential, data_key, deleted_vm, host,
@@ -64,6 +65,8 @@ macro_rules! resources {
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[allow(missing_docs, reason = "the rows' types are documented")]
         pub enum Change { $($variant(Row<$row>),)+ }
+
+        thread_safe!(Change, $(Change::$variant(row) => row,)+);
 
         /// Names one row of the state.
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -146,6 +149,8 @@ macro_rules! commands {
         #[serde(deny_unknown_fields)]
         #[allow(missing_docs, reason = "the commands' types are documented")]
         pub enum Command { $($variant($command),)+ }
+
+        thread_safe!(Command, $(Command::$variant(command) => command,)+);
 
         impl Command {
             pub(crate) fn facts(&self) -> Facts {
