@@ -25,7 +25,7 @@ fn older_protocols_allow_only_what_leads_to_the_upgrade() {
         (Command::Node(NodeCommand::Report(Box::new(health(1)))), Ok(())),
         (Command::Node(NodeCommand::Remove { node: 2 }), Ok(())),
         (Command::Cluster(ClusterCommand::Raise { to: PROTOCOL_VERSION }), Ok(())),
-        (Command::Cluster(ClusterCommand::Tick(Default::default())), refused),
+        (Command::Cluster(ClusterCommand::Tick(State::default().last_tick_hash)), refused),
         (Command::Node(NodeCommand::SetFar { node: 2, far: None }), refused),
     ] {
         for protocol in PROTOCOL_OLDEST..PROTOCOL_PREVIOUS {
