@@ -43,8 +43,8 @@ fn stuck_operation_is_not_pruned() {
             Envelope { at_ms, wall_ms: 1, principal, request, origin: None, trace, command };
         applier.apply(index, envelope).unwrap();
     };
-    // Ends twice as many operations as the cluster keeps.
-    for n in 2..2 + limit::OPERATIONS_KEPT_MAX as u128 {
+    // Each round ends two operations, so these are more than the cluster keeps.
+    for n in 2..100 + limit::OPERATIONS_KEPT_MAX as u128 / 2 {
         apply(create(n));
         apply(VmCommand::Delete {
             vm: id(n),
@@ -55,6 +55,7 @@ fn stuck_operation_is_not_pruned() {
     }
     world.state = applier.finish();
     assert!(world.state.operations.len() <= limit::OPERATIONS_KEPT_MAX + 1);
+    assert!(!world.state.operations.contains_key(&id(1_000_002)), "nothing was pruned");
     // This would fail if the operation had been pruned.
     world.apply_as_admin(Command::Operation(OperationCommand::Retry { operation: stuck })).unwrap();
 }

@@ -5,7 +5,7 @@
 //! name means the cluster. Id 777 and project `none` do not exist.
 
 use novacron_domain::{
-    Fence,
+    Applier, Fence,
     alert::{AlertCommand, Subject},
     credential::CredentialCommand,
     envelope::Command,
@@ -26,7 +26,7 @@ use novacron_domain::{
 
 use crate::{
     sample::commands,
-    world::{World, id, name, spec},
+    world::{World, apply_as, id, name, spec},
 };
 
 const VIEWER: u128 = 11;
@@ -292,8 +292,11 @@ fn project_gets_only_its_share_of_images_and_credentials() {
     for (make, max) in [(image, limit::IMAGES_MAX), (credential, limit::CREDENTIALS_MAX)] {
         let share = (max * limit::PROJECT_SHARE_PERCENT / 100) as u128;
         let mut numbers = 10_000..=10_000 + share;
-        let refused = numbers.find_map(|n| send(&mut world, ADMIN, make(n, "red")).err()).unwrap();
-        assert_eq!(refused.reason, Reason::QuotaExceeded);
+        let mut applier = Applier::new(world.state);
+        let refused = numbers.find_map(|n| apply_as(&mut applier, ADMIN, make(n, "red")).err());
+        assert_eq!(refused.unwrap().reason, Reason::QuotaExceeded);
+        world.state = applier.finish();
+
         // The cluster's admin may exceed red's share, and blue is not affected.
         world.apply_as_admin(make(20_000, "red")).unwrap();
         world.apply_as_admin(make(20_001, "blue")).unwrap();
