@@ -19,11 +19,7 @@ use novacron_domain::{
     state::Loader,
 };
 
-use crate::{cases::cases, random_cluster::RandomCluster};
-
-#[allow(clippy::duplicate_mod, reason = "`recorded` keeps it private")]
-#[path = "recorded/history.rs"]
-mod history;
+use crate::{cases::cases, random_cluster::RandomCluster, recorded::history};
 
 const OLD_HISTORIES: &str = "tests/recorded/random-4-to-7.zst";
 

@@ -89,6 +89,7 @@ fn the_previous_release_agrees_at_its_protocol() {
 #[cfg(has_previous)]
 fn the_previous_release_has_the_recorded_hashes() {
     history::replay!(previous, "../../domain/tests/recorded/protocol-7.zst");
+    history::replay!(previous, "../../domain/tests/recorded/protocol-8.zst");
     history::replay!(previous, OLD_HISTORIES);
 }
 
