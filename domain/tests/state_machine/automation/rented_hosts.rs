@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use novacron_domain::{
     alert::AlertState,
+    cluster::PROTOCOL_VERSION,
     disk::disk_refusal,
     envelope::{Command, Outcome},
     host::{Capacity, Evidence, Grant, HostCommand, Schedule},
@@ -111,7 +112,8 @@ fn installing(new: NewRentedHost) -> World {
 
 /// The machine joins without `--far`.
 fn join_machine(world: &mut World) -> Result<Outcome, Rejected> {
-    let join = Join { name: name("cloud-1"), ..join(2, new_host().secret_sha256, 8) };
+    let join =
+        Join { name: name("cloud-1"), ..join(2, new_host().secret_sha256, PROTOCOL_VERSION) };
     world.apply(Principal::Joiner, None, Command::Node(NodeCommand::Join(Box::new(join)))).reply
 }
 

@@ -195,8 +195,8 @@ fn guest_with_host_cpu_migrates_only_to_a_cpu_with_all_its_features() {
         (7, "a aes", "a", true),
         (7, "a", "b aes md-clear", false),
         (7, "a aes", "b", false),
-        (6, "a aes", "a aes", true),
-        (6, "a aes", "b aes md-clear", false),
+        (6, "a", "a", true),
+        (6, "a", "b", false),
     ] {
         let mut world = World::at_protocol(protocol);
         for (n, cpu) in [(1, source), (2, target)] {

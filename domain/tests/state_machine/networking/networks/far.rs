@@ -35,7 +35,8 @@ fn set_far(world: &mut World, node: NodeId, far: Option<Far>) -> Reply {
 fn with_second_node() -> World {
     let mut world = cluster();
     add_shop(&mut world);
-    join_node(&mut world, 2, 8).unwrap();
+    let protocol = world.state.protocol_version;
+    join_node(&mut world, 2, protocol).unwrap();
     as_far_node(&mut world, Command::Host(HostCommand::Grant(Box::new(large_grant(FAR)))));
 
     let host = id(FAR);
