@@ -39,12 +39,12 @@ impl Forecasts for Api {
             return Ok(response);
         }
         let window = Window::for_forecast();
-        let (since_seconds, step_seconds) = window.for_older_nodes();
         let message = v1::GetVmMetricsRequest {
             project: vm.project.to_string(),
             vm: vm.id.to_string(),
-            since_seconds,
-            step_seconds,
+            from: window.from_s,
+            until: window.to_s,
+            step_seconds: window.step_seconds(),
             ..Default::default()
         };
         // The VM may have run on any host. The other nodes only read their files, so this cannot loop.
@@ -68,11 +68,11 @@ impl Forecasts for Api {
             return Ok(response);
         }
         let window = Window::for_forecast();
-        let (since_seconds, step_seconds) = window.for_older_nodes();
         let message = v1::GetHostMetricsRequest {
             host: host.name.to_string(),
-            since_seconds,
-            step_seconds,
+            from: window.from_s,
+            until: window.to_s,
+            step_seconds: window.step_seconds(),
             ..Default::default()
         };
         let others = self.peer_clients(&view, &credential_only(&metadata), PEER_TIMEOUT);
