@@ -49,14 +49,23 @@ impl Call {
 
     pub async fn over_grpc(&self, client: &Client, message: &Value) -> Reply {
         let message = DynamicMessage::deserialize(self.input.clone(), message).unwrap();
+        let message = proto::EncodedRequest {
+            name: self.input.name().to_owned(),
+            is_change: self.input.get_field_by_name("mutation").is_some(),
+            bytes: message.encode_to_vec().into(),
+        };
+
         let result = client.call(message, async |channel, request| {
             let mut grpc = tonic::client::Grpc::new(channel);
             grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
             let path = self.grpc.parse().unwrap();
-            grpc.unary(request, path, DynamicCodec(self.output.clone())).await
+            grpc.unary(request.map(|encoded| encoded.bytes), path, proto::BytesCodec).await
         });
         match result.await {
             Ok(response) => {
+                let response = DynamicMessage::decode(self.output.clone(), response).unwrap();
+                assert_eq!(response.unknown_fields().count(), 0, "{}", self.output.name());
+
                 // Convert through text, as REST does: a `Value` would widen a float and give it more digits.
                 let text = serde_json::to_string(&response).unwrap();
                 Reply::Done(serde_json::from_str(&text).unwrap())
