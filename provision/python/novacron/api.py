@@ -3210,11 +3210,11 @@ class Methods:
         return cast(Outcome, self.call("RemoveNode", {"mutation": mutation, "node": node}))
 
     def mark_node_far(self, *, mutation: Mutation | None = None, node: str, far: Far | None = None) -> Outcome:
-        """Makes a node far, or changes the work that a far node takes. It is refused while one of its hosts has a VM that could not go there. Since protocol 8."""
+        """Makes a node far, or changes the work that a far node takes. It is refused while one of its hosts has a VM that could not go there."""
         return cast(Outcome, self.call("MarkNodeFar", {"mutation": mutation, "node": node, "far": far}))
 
     def mark_node_near(self, *, mutation: Mutation | None = None, node: str) -> Outcome:
-        """Makes a far node an ordinary one, which may vote and get any VM. Since protocol 8."""
+        """Makes a far node an ordinary one, which may vote and get any VM."""
         return cast(Outcome, self.call("MarkNodeNear", {"mutation": mutation, "node": node}))
 
     def transfer_leader(self, *, node: str | None = None) -> TransferLeaderResponse:
@@ -3274,11 +3274,11 @@ class Methods:
         return cast(Outcome, self.call("DrainHost", {"mutation": mutation, "host": host}))
 
     def sleep_host(self, *, mutation: Mutation | None = None, host: str) -> Outcome:
-        """Drains a host and powers it off until it is needed. The operation is the drain; the host's power shows the rest. Since protocol 6."""
+        """Drains a host and powers it off until it is needed. The operation is the drain; the host's power shows the rest."""
         return cast(Outcome, self.call("SleepHost", {"mutation": mutation, "host": host}))
 
     def wake_host(self, *, mutation: Mutation | None = None, host: str, test: bool | None = None) -> Outcome:
-        """Wakes a sleeping host, or keeps one from falling asleep. The host's power shows the progress. Since protocol 6."""
+        """Wakes a sleeping host, or keeps one from falling asleep. The host's power shows the progress."""
         return cast(Outcome, self.call("WakeHost", {"mutation": mutation, "host": host, "test": test}))
 
     def uncordon_host(self, *, mutation: Mutation | None = None, host: str) -> Outcome:

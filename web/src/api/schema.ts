@@ -528,7 +528,7 @@ export interface components {
             call?: string;
             /** @description `changes`, or `access-` and the id of the node that has served the call. Chains that begin after a restore have a suffix, such as `-e2-5f0c91ab`. */
             chain?: string;
-            /** @description The objects that have changed. A long list continues in further records of the same revision. Since protocol 8. */
+            /** @description The objects that have changed. A long list continues in further records of the same revision. */
             changes?: components["schemas"]["AuditChange"][];
             /** @description The name of the caller's credential; empty if the caller had none. */
             credential?: string;
@@ -540,7 +540,7 @@ export interface components {
              * @description Its position in the chain, from 1.
              */
             number?: string;
-            /** @description The object's name. Before protocol 8: as the request has named it. */
+            /** @description The object's name. In records of NovaCron 0.1.0: as the request has named it. */
             object?: string;
             objectId?: string;
             /** @description ISSUER/SUBJECT of a user who has signed in. */
@@ -1224,7 +1224,7 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             /**
              * Format: uint32
-             * @description After a theft: confirms instead that an admin has the recovery key of the data key with this version. Only for admins of the cluster. Since protocol 8.
+             * @description After a theft: confirms instead that an admin has the recovery key of the data key with this version. Only for admins of the cluster.
              */
             shownDataKey?: number;
         };
@@ -1417,7 +1417,7 @@ export interface components {
             vm?: string;
         };
         CreateCredentialRequest: {
-            /** @description Return a link instead of the secret. It gives the secret to the first who opens it, within 7 days. Since protocol 8. */
+            /** @description Return a link instead of the secret. It gives the secret to the first who opens it, within 7 days. */
             invite?: boolean;
             /** @description With a list of actions: it sees only the VMs with all these labels. */
             labels?: {
@@ -1425,11 +1425,11 @@ export interface components {
             };
             mutation?: components["schemas"]["Mutation"];
             name: string;
-            /** @description A limit. `load:GROUP`: it may only post the load of that VM group of the project. A list such as `power,console`: it sees nothing but VMs, and may take only these actions: view, power, console, exec, snapshot, backup or restore. Leave `role` empty with a limit, so that a node of an older release refuses the request. */
+            /** @description A limit. `load:GROUP`: it may only post the load of that VM group of the project. A list such as `power,console`: it sees nothing but VMs, and may take only these actions: view, power, console, exec, snapshot, backup or restore. Leave `role` empty with a limit. */
             only?: string;
             /** @description The only project in which it holds the role: it is then a service account of the project, and sees nothing else. Empty for the scope of the caller's own credential. */
             project?: string;
-            /** @description It is to take the place of the caller's, which must be that of `novacron init`: it never expires, and each theft revokes it, except one that it reports with `replaces_initial`. Since protocol 8. */
+            /** @description It is to take the place of the caller's, which must be that of `novacron init`: it never expires, and each theft revokes it, except one that it reports with `replaces_initial`. */
             replacesInitial?: boolean;
             /**
              * @description viewer, operator or admin.
@@ -1597,7 +1597,7 @@ export interface components {
             project?: string;
             /** @description Name or id of the VM. */
             vm?: string;
-            /** @description Save the memory of the running guest too, in a volume of about twice its size. Since protocol 8. */
+            /** @description Save the memory of the running guest too, in a volume of about twice its size. */
             withMemory?: boolean;
         };
         CreateStoreRequest: {
@@ -3453,9 +3453,9 @@ export interface components {
              * @description Usage of its data disk, percent.
              */
             diskUsedPercent?: number;
-            /** @description Set if it is far. Since protocol 8. */
+            /** @description Set if it is far. */
             far?: components["schemas"]["Far"];
-            /** @description Hosts in its configuration that it does not drive, each with the reason. Since protocol 5. */
+            /** @description Hosts in its configuration that it does not drive, each with the reason. */
             hostsNotTakenUp?: {
                 [key: string]: string;
             };
@@ -3463,7 +3463,7 @@ export interface components {
             id: string;
             name: string;
             peerAddress?: string;
-            /** @description The lasting failures of its background work. Since protocol 8. */
+            /** @description The lasting failures of its background work. */
             problems?: components["schemas"]["NodeProblem"][];
             /**
              * Format: uint32
@@ -4480,7 +4480,7 @@ export interface components {
         Rent: {
             /** @description The only machine type, as the provider names it; empty for the cheapest that is large enough. */
             machine?: string;
-            /** @description Only a machine in which KVM works. It cannot change while the VM has a machine. Since protocol 8. */
+            /** @description Only a machine in which KVM works. It cannot change while the VM has a machine. */
             nested?: boolean;
             /**
              * Format: uint64
@@ -4763,7 +4763,7 @@ export interface components {
         RestoreAsVolumes: {
             /** @description Names of the backup's disks; empty for all. */
             disks?: string[];
-            /** @description Make them ordinary volumes instead of read-only ones. Only then can the guest replay a file system's journal, without which its newest files may be missing. They stay read-only before protocol 8, and if the VM cannot take other volumes, as in a VM group: see Volume.read_only. */
+            /** @description Make them ordinary volumes instead of read-only ones. Only then can the guest replay a file system's journal, without which its newest files may be missing. They stay read-only if the VM cannot take other volumes, as in a VM group: see Volume.read_only. */
             preferWritable?: boolean;
             /** @description Name or id of a VM in the backup's project. */
             vm?: string;
@@ -4848,7 +4848,7 @@ export interface components {
              * @description The time that clients have to get the new CA. Absent: until the operation is resumed.
              */
             afterSeconds?: number;
-            /** @description A node's disk was stolen. Revokes the credential of `novacron init`, which must not be the caller's, emergency access and join tokens. Drops the old CA after one admin's ConfirmAuthority, and then waits for a new data key. It takes over a rotation in progress. Since protocol 8. */
+            /** @description A node's disk was stolen. Revokes the credential of `novacron init`, which must not be the caller's, emergency access and join tokens. Drops the old CA after one admin's ConfirmAuthority, and then waits for a new data key. It takes over a rotation in progress. */
             compromised?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description With `compromised`: the caller's credential was just created with `replaces_initial`, and stays valid. */
@@ -5096,7 +5096,7 @@ export interface components {
             /** @description JSON, so that a field from a later release is refused by its name. */
             order?: string;
             project?: string;
-            /** @description Only for an offer: this cluster's name for the image of the VM's last rebuild. Older releases ignore it. */
+            /** @description Only for an offer: this cluster's name for the image of the VM's last rebuild. */
             rebuiltFrom?: string;
             /**
              * Format: uint64
@@ -6216,7 +6216,7 @@ export interface components {
              * @description The update is refused if the VM has another etag; 0 to skip the check.
              */
             etag?: string;
-            /** @description Whether an empty `until`, `description`, `publish`, `placement.countries`, `placement.attested`, `placement.latency_ms` or `placement.prefer_apart_from`, or a NIC with only its network, removes the VM's values. Otherwise it keeps them, because older clients drop these fields from a spec that they read and write back. */
+            /** @description Whether an empty `until`, `description`, `publish`, `placement.countries`, `placement.attested`, `placement.latency_ms` or `placement.prefer_apart_from`, or a NIC with only its network, removes the VM's values. Otherwise it keeps them. */
             exact?: boolean;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -6839,7 +6839,7 @@ export interface components {
             firmware?: string;
             /**
              * Format: uint32
-             * @description 1, 2 or 3: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. With 3, a running guest also gets more vCPUs and memory at once, if it has room for them. 0 gives a new VM version 1, and keeps the version of an existing one. If the following fields are empty as well, it keeps those too, because older clients drop them.
+             * @description 1, 2 or 3: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. With 3, a running guest also gets more vCPUs and memory at once, if it has room for them. 0 gives a new VM version 1, and keeps the version of an existing one. If the following fields are empty as well, it keeps those too.
              */
             hardwareVersion?: number;
             /** @description The only host it may be placed on; empty for any. Changing it needs a credential for the whole cluster, and moves nothing: a VM that has a host can be pinned only to that one. */
