@@ -53,7 +53,7 @@ impl Reader {
         for _ in 0..pages {
             let page = Some(self.page.clone());
             let (vms, token) =
-                page_of_many(Some(&self.cursors), page, ("novacron.v1.Vm", ""), rows).unwrap();
+                page_of_many(&self.cursors, page, ("novacron.v1.Vm", ""), rows).unwrap();
             self.names.extend(vms.into_iter().map(|vm| vm.name));
 
             self.page.page_token = token;
