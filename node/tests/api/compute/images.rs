@@ -345,7 +345,10 @@ async fn image_create_accepts_files_and_urls() {
         (&["header", "--disk", &qcow2], ""),
         (&["--from", "debian:13", "--mirror", mirror, "--sha256", &header_sum], ""),
         (&["--from", "debian:13", "--mirror", mirror], "exists already"),
-        (&["three", "--from", "debian:13", "--mirror", mirror], "SHA512SUMS has no checksum in it"),
+        (
+            &["three", "--from", "debian:13", "--mirror", mirror],
+            "SHA512SUMS is not a list of checksums",
+        ),
         (&["three", "--from", "debain"], "the nearest are debian:13"),
         (&["three", "--disk", path], "if it is a raw disk"),
         (&["three", "--qcow2", path], "is not a qcow2 disk"),
