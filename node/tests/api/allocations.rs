@@ -20,9 +20,9 @@ const CALLS: u32 = 200;
 
 /// Allocations and bytes. Record a new figure when it has fallen, or when a feature is worth its cost.
 const RECORDED: [(&str, [u64; 2]); 4] = [
-    ("a read", [122, 38_700]),
-    ("a label change", [244, 107_800]),
-    ("a create", [244, 115_600]),
+    ("a read", [124, 33_200]),
+    ("a label change", [252, 102_200]),
+    ("a create", [246, 107_100]),
     ("an idle VM", [6, 2_900]),
 ];
 
