@@ -87,6 +87,7 @@ mod tests {
             ("vm revoke", Some("delete")),
             ("host delete", Some("remove")),
             ("credential rm", Some("revoke")),
+            ("context rm", Some("remove")),
             ("commitment create", Some("add")),
             ("address pool ls", Some("list")),
             ("advice show", Some("get")),

@@ -153,8 +153,8 @@ mod tests {
         check(&["remove", "lab"], true, Some("staging"));
         check(&["remove", "lab"], false, Some("staging"));
         check(&["use", "lab"], false, Some("staging"));
-        check(&["rm", "../access"], false, Some("staging"));
-        check(&["rm", "staging"], true, None);
+        check(&["remove", "../access"], false, Some("staging"));
+        check(&["remove", "staging"], true, None);
         check(&["list", "-o", "json"], true, None);
     }
 }
