@@ -199,6 +199,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
 async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
     let mut cluster = Cluster::with_voters(3, Timing::relaxed()).await;
     let (stop, mut stopped) = tokio::sync::watch::channel(false);
+    let (count, mut counted) = tokio::sync::watch::channel(0);
     let store = cluster.leader().await;
     let load = tokio::spawn(async move {
         let mut acknowledged = Vec::new();
@@ -209,9 +210,16 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
             let text = format!("load-{n}");
             create_project(&store, &text, 1_000 + n).await.unwrap();
             acknowledged.push(text);
+            count.send_replace(acknowledged.len());
         }
         acknowledged
     });
+    // Each set of voters must commit some writes, however quickly the next change follows.
+    let mut await_writes = async || {
+        let target = *counted.borrow() + 6;
+        counted.wait_for(|count| *count >= target).await.unwrap();
+    };
+
     let mut joined = Vec::new();
     for _ in 0..2 {
         let node = cluster.join().await;
@@ -220,6 +228,7 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
         voters.insert(node);
         leader.set_voters(voters).await.unwrap();
         joined.push(node);
+        await_writes().await;
     }
     assert_eq!(cluster.leader().await.status().voters.len(), 5);
     for node in joined {
@@ -230,6 +239,7 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
         leader.remove_peer(node).await.unwrap();
         drop(leader);
         cluster.stop(node).await;
+        await_writes().await;
     }
     assert_eq!(cluster.leader().await.status().voters.len(), 3);
     stop.send_replace(true);
