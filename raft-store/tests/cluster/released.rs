@@ -59,8 +59,8 @@ async fn data_of_each_release_loads_completely() {
     // the projects `default` and `shop`, the migration policy `night` and the image `tiny`. Protocol 5 adds the
     // snapshot `before` and the volume `data`. Protocol 6 adds the firewall `front`, the deleted VM `gone`, the
     // backup policy `hourly` and the network `inner`. Protocol 7 adds the credential `help` with a grant, the VM
-    // `train` with a device, and the encrypted VM `vault`. Protocol 8 has no `train`. It adds the VMs `asleep` and
-    // `moved`, and the deleted volume `scrap`.
+    // `train` with a device, and the encrypted VM `vault`. Protocol 8 has no `train`. It adds the VM `moved`, the
+    // suspended VM `asleep` with its snapshot, and a volume with the memory of each snapshot.
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
@@ -75,8 +75,9 @@ async fn data_of_each_release_loads_completely() {
         ),
         (
             8,
-            "admin alice asleep:suspended before data db:stopped default front gone help hourly inner moved:stopped \
-             night scrap shop tiny vault:running web:running",
+            "admin alice asleep-suspended-20270108-1840-memory asleep:stopped before data db:stopped default front \
+             gone help hourly inner moved:stopped night shop suspended-20270108-1840 tiny vault:running \
+             web-before-memory web:running",
         ),
     ] {
         let name = format!("tests/released/protocol-{protocol}.tar.zst");
@@ -90,6 +91,12 @@ async fn data_of_each_release_loads_completely() {
         // Replaying the log fails if a hash differs from the one that the release computed.
         let node = OfflineDirectory::open(&root.path().join("data")).unwrap();
         let replayed = summary(node.state());
+
+        // That node was killed during the start delay of `vault`.
+        let saved = match protocol {
+            8 => saved.replace("vault:running", "vault:starting"),
+            _ => saved.to_owned(),
+        };
         assert_eq!(
             replayed.split_once("late:running ").map(<[_; 2]>::from).unwrap().concat(),
             saved
