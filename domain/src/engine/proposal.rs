@@ -1,6 +1,6 @@
 //! Decides whether a command may enter the log under the protocol in force.
 //!
-//! A node stops at a field or variant that it does not know. So during an upgrade, a command may have only the names
+//! A node stops at a field or variant that it does not know. During an upgrade, commands are therefore limited to the names
 //! that the previous release knows. No command declares anything for that: its encoding is compared with that release's
 //! schema.
 

@@ -1,7 +1,7 @@
 //! Proves once that the largest types are `Send` and `Sync`.
 //!
 //! The compiler derives both traits from the thousands of types inside, and does so again in nearly every async function
-//! that holds one. That was most of the time to check the crates above this one (docs/adr/0059). An explicit `impl` ends
+//! that holds one. These proofs can take most of the time to check a crate (docs/adr/0059). An explicit `impl` ends
 //! the search. It is sound because the compiler still checks every part, here.
 
 use crate::State;
