@@ -7,11 +7,12 @@ help: ## Show this list.
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 12
 
 .PHONY: build
-build: ## Build the binary `novacron` (debug).
+build: ## Build target/debug/novacron as the tests need it.
 	scripts/cargo-all build --bin novacron
 
 .PHONY: dev
-dev: build ## Build novacron, and run a sample cluster with simulated hosts and its dashboard. Ctrl-C stops it.
+dev: ## Build novacron, and run a sample cluster with simulated hosts and its dashboard. Ctrl-C stops it.
+	scripts/alone cargo build
 	target/debug/novacron dev --sample
 
 .PHONY: demo
