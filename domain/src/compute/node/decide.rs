@@ -9,6 +9,7 @@ use crate::{
     id::NodeId,
     limit,
     principal::Principal,
+    proposal,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
@@ -164,12 +165,15 @@ fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
         hosts.filter(|host| !(ignores_dead && host.fencing_evidence() == Some(Evidence::Person)));
     let instances: usize = hosts.map(|host| state.instances_on(host.id).count()).sum();
     if instances > 0 {
-        let message = format!(
-            "node {} controls hosts that have {instances} VMs; delete these VMs or migrate them away first. If the \
-             machine is stolen or gone for good, run `novacron host confirm-dead` for its hosts instead, which deletes \
-             no VM",
-            node.name
-        );
+        let remedy = if proposal::awaits_upgrade(state) {
+            "start it with this version. If it is gone for good, install 0.2.0 on the other nodes and remove it with \
+             that release"
+        } else {
+            "delete these VMs or migrate them away first. If the machine is stolen or gone for good, run `novacron \
+             host confirm-dead` for its hosts instead, which deletes no VM"
+        };
+        let message =
+            format!("node {} controls hosts that have {instances} VMs; {remedy}", node.name);
         return Err(Rejected::new(Reason::HostInUse, message));
     }
     draft.delete::<Node>(id);

@@ -227,7 +227,7 @@ fn node_with_vms_can_be_removed_once_its_host_is_confirmed_dead() {
 
     check(8, true, None);
     check(8, false, Some("which deletes no VM"));
-    check(7, true, Some("which deletes no VM"));
+    check(7, true, Some("remove it with that release"));
 }
 
 #[test]
