@@ -56,3 +56,61 @@ impl Requirement {
         Status::with_error_details(Code::FailedPrecondition, message, details)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+    use tokio::net::TcpListener;
+    use tonic::{codegen::http, transport::Endpoint};
+
+    use super::*;
+
+    /// A node that answers every call with its version.
+    async fn node_with(protocol_version: u32) -> Node {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let version = v1::Version { protocol_version, ..Default::default() }.encode_to_vec();
+        let frame = [&[0, 0, 0, 0, u8::try_from(version.len()).unwrap()], &version[..]].concat();
+
+        tokio::spawn(async move {
+            let socket = listener.accept().await.unwrap().0;
+            let mut connection = h2::server::handshake(socket).await.unwrap();
+            while let Some(Ok((_, mut response))) = connection.accept().await {
+                let mut body = response.send_response(http::Response::new(()), false).unwrap();
+                body.send_data(frame.clone().into(), false).unwrap();
+
+                let mut trailers = http::HeaderMap::new();
+                Status::ok("").add_header(&mut trailers).unwrap();
+                body.send_trailers(trailers).unwrap();
+            }
+        });
+
+        let channel = Endpoint::from_shared(format!("http://{address}")).unwrap().connect_lazy();
+        Node { address: address.into(), channel, protocol: Default::default() }
+    }
+
+    #[tokio::test]
+    async fn old_node_gets_only_requests_that_it_understands() {
+        let read = Requirement::of(&v1::ListVmsRequest::default());
+        let change = Requirement::of(&v1::CreateVmRequest::default());
+        let new_field = Requirement { protocol: 9, field: Some("note") };
+
+        for (requirement, protocol, refusal) in [
+            (read, 7, None),
+            (change, 7, Some("this program needs protocol 8, but the node at")),
+            (change, 8, None),
+            (new_field, 8, Some("`note` needs protocol 9, but the node at")),
+            (new_field, 9, None),
+        ] {
+            let checked = requirement.check(&node_with(protocol).await).await;
+
+            match (checked, refusal) {
+                (Ok(()), None) => {}
+                (Err(status), Some(start)) if status.message().starts_with(start) => {
+                    assert_eq!(crate::Error::Refused(Box::new(status)).reason(), "UPGRADE_FIRST");
+                }
+                (checked, _) => panic!("protocol {protocol}: {checked:?}, not {refusal:?}"),
+            }
+        }
+    }
+}
