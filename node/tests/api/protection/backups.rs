@@ -31,10 +31,7 @@ struct Machine {
 
 impl Drop for Machine {
     fn drop(&mut self) {
-        if let Some(mut node) = self.node.take() {
-            let _ = node.kill();
-            let _ = node.wait();
-        }
+        self.kill_node();
     }
 }
 
@@ -88,6 +85,13 @@ impl Machine {
         let log = std::fs::File::create(self.directory.path().join("log")).unwrap();
         let mut run = self.command("run");
         self.node = Some(run.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap());
+    }
+
+    fn kill_node(&mut self) {
+        if let Some(mut node) = self.node.take() {
+            let _ = node.kill();
+            let _ = node.wait();
+        }
     }
 
     fn write(&self, name: &str, text: &str) {

@@ -65,13 +65,13 @@ fn damaged_image_reaches_no_new_backup_and_does_not_stop_a_recovery() {
 #[test]
 fn restored_cluster_finds_the_newest_backup_by_itself() {
     let (_store, url) = store_directory();
-    let Some(lost) = Machine::with_vm(&url) else { return };
+    let Some(mut lost) = Machine::with_vm(&url) else { return };
     let key = lost.ok("secret rotate");
     for line in ["backup create web", "cluster backup --store nas", "backup create web"] {
         lost.ok(line);
     }
     let newest = lost.json("backup get web")["id"].take();
-    drop(lost);
+    lost.kill_node();
 
     let mut machine = Machine::new("h1").unwrap();
     let fetch = format!("node fetch-backup {url} --password-file password");
@@ -88,4 +88,14 @@ fn restored_cluster_finds_the_newest_backup_by_itself() {
     machine.ok("host confirm-dead h1");
     until("the new host", || machine.column("host list", "name") == ["h1", "h1-old"]);
     machine.ok("backup restore web --name again");
+
+    // The original returns, so the store's newest backup is not the newest of the restored cluster.
+    machine.ok("cluster backup --store nas");
+    lost.run_node();
+    until("the original's backup", || lost.run("cluster backup --store nas").code == Some(0));
+    machine.refused(&format!("{fetch} --out again"), "Choose with --backup ID");
+
+    let listed = machine.ok(&format!("{fetch} --list"));
+    let restored = listed.lines().find(|line| line.ends_with("epoch 2")).unwrap();
+    machine.ok(&format!("{fetch} --out again --backup {}", restored.split(' ').next().unwrap()));
 }
