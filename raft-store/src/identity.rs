@@ -302,7 +302,7 @@ impl Identity {
         self: &Arc<Self>,
         peers_only: bool,
     ) -> Result<ServerConfig, IdentityError> {
-        let builder = ServerConfig::builder_with_provider(plumbing::tls::provider())
+        let builder = ServerConfig::builder_with_provider(plumbing::tls::server_provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?;
         let builder = if peers_only {
             let verifier = WebPkiClientVerifier::builder_with_provider(

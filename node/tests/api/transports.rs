@@ -136,6 +136,14 @@ pub(crate) async fn send_with(
     tls
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn handshake_takes_one_round_trip() {
+    let lab = Lab::start(1, 0, 0).await;
+    let tls = connect(&lab, 0).await;
+
+    assert_eq!(tls.get_ref().1.handshake_kind(), Some(rustls::HandshakeKind::Full));
+}
+
 /// Opens a TLS connection to a node, for HTTP/1.1.
 pub(crate) async fn connect(lab: &Lab, node: usize) -> TlsStream<TcpStream> {
     let access = &lab.cluster.access;

@@ -92,7 +92,7 @@ pub async fn serve(connect: Connect) -> Result<()> {
 fn tls() -> Result<(TlsAcceptor, String)> {
     let rcgen::CertifiedKey { cert, signing_key } =
         rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
-    let mut config = ServerConfig::builder_with_provider(plumbing::tls::provider())
+    let mut config = ServerConfig::builder_with_provider(plumbing::tls::server_provider())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(
