@@ -1,4 +1,5 @@
-//! Embeds the dashboard, `web/dist`, in the program. The built files are committed, so this build needs no Node.js.
+//! Embeds the dashboard, `web/dist`, in the program, and chooses how it is linked. The dashboard's built files are
+//! committed, so this build needs no Node.js.
 
 use std::{
     env,
@@ -13,6 +14,11 @@ use std::{
 use flate2::{Compression, write::GzEncoder};
 
 fn main() -> Result<(), Box<dyn Error>> {
+    // Tests start the program thousands of times. Unoptimised, it would first relocate 700,000 addresses each time.
+    if env::var("PROFILE")? == "debug" {
+        println!("cargo:rustc-link-arg=-no-pie");
+    }
+
     let dist = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../web/dist");
     let out = PathBuf::from(env::var("OUT_DIR")?);
     println!("cargo:rerun-if-changed={}", dist.display());
