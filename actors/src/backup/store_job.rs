@@ -178,7 +178,8 @@ impl Attempt<'_> {
         };
         let damaged_ids = ids(&damaged);
         self.report_checked(&damaged_ids, true).await?;
-        let of_clusters = cluster_backups(&entries, self.cluster()?).into_iter().map(|it| it.id);
+        let of_clusters =
+            cluster_backups(&entries, self.cluster()?).into_iter().map(|backup| backup.id);
         let of_clusters = of_clusters.filter(|id| damaged_ids.contains(id)).collect();
         self.record(Report::DamagedClusterBackups(of_clusters)).await;
         if read_percent == 100 {

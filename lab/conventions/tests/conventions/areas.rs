@@ -238,6 +238,6 @@ fn every_module_is_in_an_area() {
     let areas: BTreeSet<_> = sources().iter().map(|it| it.area().to_owned()).collect();
     assert_eq!(
         areas,
-        AREAS.iter().chain(&["engine", "lib", "released"]).map(|it| (*it).to_owned()).collect()
+        AREAS.iter().chain(&["engine", "lib", "released"]).map(|area| (*area).to_owned()).collect()
     );
 }
