@@ -207,7 +207,8 @@ pub(super) fn run_instances(wanted: &MachineRequest, image: &Image, nic: Option<
     if is_burstable(&wanted.machine_type) {
         query = query.with("CreditSpecification.CpuCredits", "standard");
     }
-    if wanted.nested {
+    // A bare-metal machine has the CPU's own virtualisation, and AWS lists this option only for virtual ones.
+    if wanted.nested && !wanted.machine_type.contains(".metal") {
         query = query.with("CpuOptions.NestedVirtualization", "enabled");
     }
     if !wanted.user_data.is_empty() {

@@ -64,9 +64,9 @@ fn run_spot() -> Query {
     query::run_instances(&wanted, &images.images_set.item[0], Some(nic))
 }
 
-fn run_nested() -> Query {
+fn run_nested(machine_type: &str) -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
-    let wanted = MachineRequest { nested: true, ..wanted("m8i.large", 1024) };
+    let wanted = MachineRequest { nested: true, ..wanted(machine_type, 1024) };
     query::run_instances(&wanted, &images.images_set.item[0], None)
 }
 
@@ -137,11 +137,12 @@ fn spot_request_terminates_on_preemption() {
 
 #[test]
 fn nested_virtualisation_is_enabled_only_on_request() {
-    let nested = run_nested().body();
+    let nested = run_nested("m8i.large").body();
     assert!(nested.contains("&CpuOptions.NestedVirtualization=enabled&"), "{nested}");
 
-    let plain = run("m8i.large", 1024).body();
-    assert!(!plain.contains("CpuOptions"), "{plain}");
+    for plain in [run("m8i.large", 1024).body(), run_nested("m7i.metal-24xl").body()] {
+        assert!(!plain.contains("CpuOptions"), "{plain}");
+    }
 }
 
 /// Builds every EC2 request, each with all its optional parameters.
@@ -159,7 +160,7 @@ fn all_queries() -> Vec<Query> {
         run("t3.nano", 1 << 20),
         query::tag("i-1", &key()),
         run_spot(),
-        run_nested(),
+        run_nested("m8i.large"),
         query::spot_prices(&["m5.large"], jiff::Timestamp::UNIX_EPOCH).page(Some("next")),
         query::start("i-1"),
         query::stop("i-1", true),
