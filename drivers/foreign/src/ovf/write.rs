@@ -4,9 +4,29 @@ use std::fmt::Write;
 
 use quick_xml::escape::escape;
 
-/// The disks on one controller. SCSI has 16 units, of which the controller takes number 7.
-const DISKS_PER_CONTROLLER: usize = 15;
-const SCSI_CONTROLLER_UNIT: usize = 7;
+/// The ids of operating systems in DMTF's CIM. Proxmox VE chooses the guest's hardware by them.
+const LINUX_64_BIT: u8 = 101;
+const WINDOWS_10_64_BIT: u8 = 120;
+
+/// A controller's resource type and subtype.
+type ControllerKind = (u32, &'static str);
+const SCSI: ControllerKind = (6, "lsilogic");
+const SATA: ControllerKind = (20, "vmware.sata.ahci");
+
+/// Lists the controllers in the order in which they are filled, each with its units.
+///
+/// Proxmox VE ignores a controller's number, so it would put two disks with the same kind and unit in one place. It has 6
+/// SATA ports, where VMware has 30.
+fn controllers(prefers_sata: bool) -> impl Iterator<Item = (ControllerKind, Vec<u8>)> {
+    // The controller itself takes unit 7.
+    let scsi = (SCSI, (0..16).filter(|unit| *unit != 7).collect());
+    let first = if prefers_sata {
+        vec![(SATA, (0..6).collect()), scsi.clone(), (SATA, (6..30).collect())]
+    } else {
+        vec![scsi.clone(), (SATA, (0..30).collect())]
+    };
+    first.into_iter().chain(std::iter::repeat(scsi))
+}
 
 /// The instance ids of the first device of each kind. The CPUs and the memory have 1 and 2.
 const FIRST_CONTROLLER: usize = 10;
@@ -86,8 +106,11 @@ impl Appliance {
     pub fn descriptor(&self) -> String {
         let name = text(&self.name);
         let description = text(&self.description);
-        let (os_id, os_type) =
-            if self.is_windows { (1, "windows9_64Guest") } else { (101, "other3xLinux64Guest") };
+        let (os_id, os_type) = if self.is_windows {
+            (WINDOWS_10_64_BIT, "windows9_64Guest")
+        } else {
+            (LINUX_64_BIT, "other3xLinux64Guest")
+        };
 
         let (files, disks) = self.files_and_disks();
         let networks = self.networks();
@@ -188,18 +211,23 @@ impl Appliance {
 
     /// Windows has no driver for this SCSI controller, and Linux takes virtio again when it comes back from it.
     fn storage(&self) -> String {
-        let is_sata = self.has_sata || self.is_windows;
-        let (kind, subtype) = if is_sata { (20, "vmware.sata.ahci") } else { (6, "lsilogic") };
+        let mut disks = self.disks.iter().enumerate();
+        let mut kinds = Vec::new();
         let mut items = String::new();
 
-        for (number, disks) in self.disks.chunks(DISKS_PER_CONTROLLER).enumerate() {
+        for (number, (kind, units)) in controllers(self.has_sata || self.is_windows).enumerate() {
+            if disks.len() == 0 {
+                break;
+            }
             let controller = FIRST_CONTROLLER + number;
-            let elements = [("Address", &*number.to_string()), ("ResourceSubType", subtype)];
-            items += &item(controller, kind, &format!("Controller {number}"), &elements);
+            let bus = kinds.iter().filter(|earlier| **earlier == kind).count().to_string();
+            kinds.push(kind);
 
-            for (position, disk) in disks.iter().enumerate() {
-                let at = number * DISKS_PER_CONTROLLER + position;
-                let unit = position + usize::from(!is_sata && position >= SCSI_CONTROLLER_UNIT);
+            let (resource_type, subtype) = kind;
+            let elements = [("Address", &*bus), ("ResourceSubType", subtype)];
+            items += &item(controller, resource_type, &format!("Controller {number}"), &elements);
+
+            for (unit, (at, disk)) in units.into_iter().zip(&mut disks) {
                 let elements = [
                     ("AddressOnParent", &*unit.to_string()),
                     ("HostResource", &format!("ovf:/disk/disk{at}")),
@@ -247,6 +275,20 @@ mod tests {
 
     use super::*;
 
+    /// Proxmox VE names a disk by its controller's kind and its unit alone.
+    #[test]
+    fn each_disk_has_a_place_of_its_own_in_proxmox() {
+        let disks = 21;
+        for prefers_sata in [true, false] {
+            let places = controllers(prefers_sata)
+                .flat_map(|(kind, units)| units.into_iter().map(move |unit| (kind, unit)));
+            let places: std::collections::BTreeSet<_> = places.take(disks).collect();
+
+            assert_eq!(places.len(), disks);
+            assert!(places.iter().all(|(kind, unit)| *kind == SCSI || *unit < 6), "{places:?}");
+        }
+    }
+
     #[test]
     fn descriptors_are_read_back() {
         for (firmware, is_windows, has_sata, disks, bus) in [
@@ -276,6 +318,9 @@ mod tests {
                     ("nat".to_owned(), String::new()),
                 ],
             };
+
+            let os_id = if is_windows { "ovf:id=\"120\"" } else { "ovf:id=\"101\"" };
+            assert!(appliance.descriptor().contains(os_id));
 
             let vm = crate::read(&appliance.descriptor(), "other").unwrap();
             let spec = &vm.spec;
