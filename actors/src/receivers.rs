@@ -127,7 +127,8 @@ impl AlertReceiver {
     /// # Errors
     /// If the receiver is unreachable, or does not accept it.
     pub async fn send_test(&self, state: &State) -> Result<(), String> {
-        self.send(&Payload::test(state, wall_ms()), None).await
+        self.send(&Payload::test(state, wall_ms()), None).await?;
+        self.last_failure().map_or(Ok(()), Err)
     }
 
     /// Returns why it did not accept this node's last notification.
@@ -151,7 +152,15 @@ impl AlertReceiver {
             ReceiverKind::Webhook => {
                 self.post_json(self.url.clone(), &payload.for_webhook(), key).await
             }
-            ReceiverKind::Mail(server) => server.send(payload, key).await,
+            ReceiverKind::Mail(server) => match server.send(payload, key).await {
+                Ok(mail::Delivered::ToAll) => Ok(()),
+                // A retry would send it to the others again.
+                Ok(mail::Delivered::ToSome(refusal)) => {
+                    self.set_failure(Some(refusal));
+                    return Ok(());
+                }
+                Err(reason) => Err(reason),
+            },
             ReceiverKind::Unusable(reason) => Err(reason.clone()),
         };
         self.set_failure(result.clone().err());

@@ -22,10 +22,20 @@ const REASON_BYTES_MAX: usize = 300;
 
 /// A mail server, with the sender and the recipients.
 pub struct MailServer {
+    /// Sends nothing if the server refuses a recipient, and names the refusal.
     transport: AsyncSmtpTransport<Tokio1Executor>,
+    /// Sends to the other recipients, but names no refusal.
+    lenient_transport: AsyncSmtpTransport<Tokio1Executor>,
     encryption: Encryption,
     from: Mailbox,
     to: Vec<Mailbox>,
+}
+
+/// The result of a delivery that has reached somebody.
+pub(super) enum Delivered {
+    ToAll,
+    /// The server has refused other recipients, for this reason.
+    ToSome(String),
 }
 
 /// No kind falls back to plain text, which an attacker on the way could force.
@@ -65,6 +75,7 @@ impl MailServer {
             return Err(Violation::new("to", "is required for mail"));
         }
         Ok(MailServer {
+            lenient_transport: transport.clone().allow_partial_recipients(true).build(),
             transport: transport.build(),
             encryption,
             from: mailbox("from", &row.from)?,
@@ -73,7 +84,11 @@ impl MailServer {
     }
 
     /// Sends one mail to all recipients. `key` becomes its id, by which mail programs recognise a duplicate.
-    pub(super) async fn send(&self, payload: &Payload, key: Option<String>) -> Result<(), String> {
+    pub(super) async fn send(
+        &self,
+        payload: &Payload,
+        key: Option<String>,
+    ) -> Result<Delivered, String> {
         let key = key.unwrap_or_else(|| uuid::Uuid::now_v7().to_string());
         // RFC 3834: no out-of-office replies.
         let is_automatic = HeaderName::new_from_ascii_str("Auto-Submitted");
@@ -88,8 +103,8 @@ impl MailServer {
         }
         let message = message.body(payload.mail_text()).map_err(|error| error.to_string())?;
 
-        match tokio::time::timeout(TIMEOUT, self.transport.send(message)).await {
-            Ok(Ok(_)) => Ok(()),
+        match tokio::time::timeout(TIMEOUT, self.deliver(message)).await {
+            Ok(Ok(delivered)) => Ok(delivered),
             Ok(Err(error)) => Err(self.describe(&error)),
             Err(_) if self.encryption == Encryption::Tls => {
                 Err(format!("the mail server did not respond within {TIMEOUT:?}"))
@@ -98,6 +113,18 @@ impl MailServer {
                 "the mail server did not respond within {TIMEOUT:?}; if its port expects TLS at once, use smtps://"
             )),
         }
+    }
+
+    /// One closed mailbox must not keep the alerts from everybody else.
+    async fn deliver(&self, message: Message) -> Result<Delivered, smtp::Error> {
+        let refusal = match self.transport.send(message.clone()).await {
+            Ok(_) => return Ok(Delivered::ToAll),
+            Err(error) if error.status().is_some() && self.to.len() > 1 => error,
+            Err(error) => return Err(error),
+        };
+
+        self.lenient_transport.send(message).await?;
+        Ok(Delivered::ToSome(format!("only some recipients got it: {}", self.describe(&refusal))))
     }
 
     /// Returns an error as one line, with the remedy for the usual mistakes.

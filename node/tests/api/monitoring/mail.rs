@@ -131,6 +131,7 @@ async fn mail_server_delivers_alerts_and_its_refusals_have_remedies() {
         (&url("smtp", &exim.tls), 1, "use smtps://"),
         (&url("smtps", &exim.tls), 0, "accepted by ops"),
         ("--to nobody@example.com", 1, "no such user"),
+        ("--to nobody@example.com,ops@example.com", 1, "only some recipients got it"),
         (
             &format!(
                 "--url smtp+plain://{} --user= --to ops@example.com,boss@example.com",
@@ -144,7 +145,7 @@ async fn mail_server_delivers_alerts_and_its_refusals_have_remedies() {
         shell.check(&[("receiver test ops", code, result)]);
     }
     until("the test messages", async || {
-        exim.mailbox("ops").matches("Subject: [dev] info: test").count() == 3
+        exim.mailbox("ops").matches("Subject: [dev] info: test").count() == 4
     })
     .await;
 
