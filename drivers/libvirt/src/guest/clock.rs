@@ -53,8 +53,9 @@ struct Enlightenment {
 
 impl Serialize for HyperV {
     fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        // Without `tlbflush`, which can crash Windows on old CPUs.
         const NAMES: &str =
-            "relaxed vapic spinlocks vpindex runtime synic stimer reset frequencies tlbflush ipi";
+            "relaxed vapic spinlocks vpindex runtime synic stimer reset frequencies ipi";
         let on =
             |name| Enlightenment { state: "on", retries: (name == "spinlocks").then_some(8_191) };
         to.collect_map(NAMES.split(' ').map(|name| (name, on(name))))

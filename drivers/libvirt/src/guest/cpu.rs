@@ -22,6 +22,10 @@ const V2_FEATURES: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "ss
 const V3_FEATURES: &[&str] =
     &["abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", "xsaveopt"];
 
+/// Features that libvirt's definition of a model can have, although QEMU's does not. libvirt would require them of the
+/// host, and then not give them to the guest. Intel has dropped MPX, which libvirt before 10.4 lists for Skylake and later.
+const PHANTOM_FEATURES: [&str; 2] = ["svm", "mpx"];
+
 #[derive(Default, Serialize)]
 #[serde(rename = "cpu")]
 pub(crate) struct Cpu {
@@ -98,6 +102,23 @@ impl AddressWidth {
     fn of_host() -> Option<AddressWidth> {
         Some(AddressWidth { mode: "emulate", bits: host_address_bits()? })
     }
+
+    /// The width that this much memory needs. `None` if QEMU's 40 bits will do. It is the same on every host, so that the
+    /// guest can migrate.
+    fn for_memory(memory_mib: u32) -> Option<AddressWidth> {
+        const MIB_OF_40_BITS: u64 = 1 << 20;
+        /// The hole below 4 GiB, and the window for PCI devices above the memory, with room to spare.
+        const HOLES_MIB: u64 = 128 << 10;
+
+        let needed_mib = u64::from(memory_mib) + HOLES_MIB;
+        if needed_mib <= MIB_OF_40_BITS {
+            return None;
+        }
+
+        // AMD reserves addresses just below 1 TiB, so QEMU puts the memory of such a guest above them.
+        let bits = 20 + (MIB_OF_40_BITS + needed_mib).next_power_of_two().ilog2();
+        Some(AddressWidth { mode: "emulate", bits: u8::try_from(bits).ok()? })
+    }
 }
 
 /// The width of the host's physical addresses.
@@ -119,44 +140,57 @@ impl Cpu {
         cpu.numa = room.memory_mib.map(|_| Numa {
             cell: Cell { cpus: format!("0-{}", vcpus - 1), memory: spec.memory_mib, unit: "MiB" },
         });
-        cpu.maxphysaddr = has_pci_devices.then(AddressWidth::of_host).flatten();
+        cpu.maxphysaddr = if has_pci_devices {
+            AddressWidth::of_host()
+        } else {
+            AddressWidth::for_memory(spec.memory_mib)
+        };
         cpu
     }
 
     /// libvirt refuses a guest from another host if its definition has an unknown name, even that of a disabled feature.
     fn without_topology(name: &str, hardware: &Hardware) -> Cpu {
-        let feature = |policy| move |name: &String| Feature { policy, name: name.clone() };
-
         if hardware.cpu_model.is_empty() {
             let mut cpu = Cpu::from_model_name(name);
-            cpu.feature.extend(hardware.hidden_features.iter().map(feature("disable")));
+            let hide = |name: &String| Feature { policy: "disable", name: name.clone() };
+            cpu.feature.extend(hardware.hidden_features.iter().map(hide));
             return cpu;
         }
 
-        let mut cpu = Cpu::from_model_name(&hardware.cpu_model);
-        cpu.feature.extend(hardware.cpu_features.iter().map(feature("require")));
-        cpu.feature.push(Feature { policy: "disable", name: "svm".to_owned() });
-        cpu
+        let required = hardware.cpu_features.iter().map(String::as_str);
+        Cpu::custom(&hardware.cpu_model, required, &PHANTOM_FEATURES)
+    }
+
+    /// A model with further features. Of the `unwanted` ones it has only those that are required.
+    fn custom<'a>(model: &str, required: impl Iterator<Item = &'a str>, unwanted: &[&str]) -> Cpu {
+        let required = required.map(|name| Feature { policy: "require", name: name.to_owned() });
+        let mut features: Vec<Feature> = required.collect();
+        for name in unwanted {
+            if features.iter().all(|feature| feature.name != *name) {
+                features.push(Feature { policy: "disable", name: (*name).to_owned() });
+            }
+        }
+
+        Cpu {
+            mode: "custom",
+            matches: Some("exact"),
+            check: "partial",
+            model: Some(Model { fallback: "forbid", name: model.to_owned() }),
+            feature: features,
+            ..Cpu::default()
+        }
     }
 
     /// The CPU for a model name in a spec. Empty: the default.
     pub(crate) fn from_model_name(name: &str) -> Cpu {
         let name = if name.is_empty() { CPU_DEFAULT } else { name };
-        let own = Cpu { mode: "host-model", check: "partial", ..Cpu::default() };
         if [CPU_HOST, CPU_BASELINE].contains(&name) {
-            return own;
+            return Cpu { mode: "host-model", check: "partial", ..Cpu::default() };
         }
-        let levels = LEVELS.iter().find(|(level, _)| *level == name).map(|(_, features)| *features);
-        let added = levels.unwrap_or_default().concat().into_iter();
-        let added = added.map(|name| Feature { policy: "require", name: name.to_owned() });
-        let disabled = levels.map(|_| Feature { policy: "disable", name: "svm".to_owned() });
-        let name = if levels.is_some() { "qemu64" } else { name };
-        Cpu {
-            mode: "custom",
-            matches: Some("exact"),
-            model: Some(Model { fallback: "forbid", name: name.to_owned() }),
-            feature: added.chain(disabled).collect(),
-            ..own
+
+        match LEVELS.iter().find(|(level, _)| *level == name) {
+            Some((_, features)) => Cpu::custom("qemu64", features.concat().into_iter(), &["svm"]),
+            None => Cpu::custom(name, [].into_iter(), &["mpx"]),
         }
     }
 }
@@ -175,10 +209,25 @@ mod tests {
         };
         let expected = "<cpu mode=\"custom\" match=\"exact\" check=\"partial\">\
             <model fallback=\"forbid\">Nehalem</model><feature policy=\"require\" name=\"avx\"/>\
-            <feature policy=\"disable\" name=\"svm\"/></cpu>";
+            <feature policy=\"disable\" name=\"svm\"/><feature policy=\"disable\" name=\"mpx\"/></cpu>";
 
         let cpu = Cpu::without_topology(CPU_BASELINE, &hardware);
         assert_eq!(quick_xml::se::to_string(&cpu).unwrap(), expected);
+
+        // libvirt refuses a feature that is named twice.
+        let hardware = Hardware { cpu_features: ["mpx".to_owned()].into(), ..hardware };
+        let cpu =
+            quick_xml::se::to_string(&Cpu::without_topology(CPU_BASELINE, &hardware)).unwrap();
+        assert_eq!(cpu.matches("mpx").count(), 1, "{cpu}");
+    }
+
+    #[test]
+    fn addresses_are_wide_enough_for_the_memory() {
+        for (gib, bits) in
+            [(1, None), (896, None), (897, Some(42)), (1_024, Some(42)), (4_096, Some(43))]
+        {
+            assert_eq!(AddressWidth::for_memory(gib << 10).map(|width| width.bits), bits, "{gib}");
+        }
     }
 
     #[test]
@@ -190,7 +239,7 @@ mod tests {
             <feature policy=\"require\" name=\"sse4.2\"/><feature policy=\"require\" name=\"ssse3\"/>\
             <feature policy=\"disable\" name=\"svm\"/></cpu>";
         let model = "<cpu mode=\"custom\" match=\"exact\" check=\"partial\">\
-            <model fallback=\"forbid\">Nehalem</model></cpu>";
+            <model fallback=\"forbid\">Nehalem</model><feature policy=\"disable\" name=\"mpx\"/></cpu>";
         for (name, expected) in [
             ("", v2),
             ("x86-64-v2", v2),

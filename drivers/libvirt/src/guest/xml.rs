@@ -56,6 +56,7 @@ struct Domain<'a> {
     on_poweroff: &'a str,
     on_reboot: &'a str,
     on_crash: &'a str,
+    pm: PowerStates,
     devices: Devices,
 }
 
@@ -115,6 +116,22 @@ struct Features {
 
 #[derive(Serialize)]
 struct Empty {}
+
+/// The sleep states that the firmware offers. A desktop system enters them when it is idle, and then serves nobody.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct PowerStates {
+    suspend_to_mem: Switch,
+    suspend_to_disk: Switch,
+}
+
+#[derive(Serialize)]
+struct Switch {
+    #[serde(rename = "@enabled")]
+    enabled: &'static str,
+}
+
+const OFF: Switch = Switch { enabled: "no" };
 
 /// The files of an instance on this host.
 pub(crate) struct InstanceFiles {
@@ -214,6 +231,7 @@ pub(crate) fn grown_domain(
         on_poweroff: "destroy",
         on_reboot: "restart",
         on_crash: "destroy",
+        pm: PowerStates { suspend_to_mem: OFF, suspend_to_disk: OFF },
         devices: Devices::of(launch, files, nics, &plugged.dimms),
     };
     quick_xml::se::to_string(&domain).map_err(|error| {

@@ -89,9 +89,12 @@ impl CallContext {
                 tracing::warn!(%error, "cannot list the CPU's features, so guests with `--cpu host` migrate only to an equal CPU");
             }
         }
-        for (level, _) in LEVELS {
-            if self.supports_cpu(&connect, &Cpu::from_model_name(level))? {
-                cpus.models.insert(level.to_owned());
+
+        // QEMU says which models are usable, but a start also checks libvirt's own definition of the model.
+        let levels = LEVELS.map(|(level, _)| level.to_owned());
+        for model in std::mem::take(&mut cpus.models).into_iter().chain(levels) {
+            if self.supports_cpu(&connect, &Cpu::from_model_name(&model))? {
+                cpus.models.insert(model);
             }
         }
         Ok(cpus)
