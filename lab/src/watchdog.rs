@@ -41,6 +41,8 @@ struct Timer {
     resets: usize,
     /// Whether any close stops the timer, as on some real devices.
     stops_on_close: bool,
+    /// Whether it is Intel's, which takes twice its timeout. Otherwise it is the kernel's `softdog`.
+    is_itco: bool,
 }
 
 /// A watchdog device; removed when dropped.
@@ -71,6 +73,14 @@ impl Watchdog {
     /// As [`Watchdog::create`].
     pub fn without_magic_close(host: &Path) -> Result<Watchdog> {
         Watchdog::with_timer(host, Timer { stops_on_close: true, ..Timer::default() })
+    }
+
+    /// Creates a device that behaves like Intel's `iTCO_wdt`.
+    ///
+    /// # Errors
+    /// As [`Watchdog::create`].
+    pub fn itco(host: &Path) -> Result<Watchdog> {
+        Watchdog::with_timer(host, Timer { is_itco: true, ..Timer::default() })
     }
 
     fn with_timer(host: &Path, timer: Timer) -> Result<Watchdog> {
@@ -137,9 +147,9 @@ fn lock(timer: &Mutex<Timer>) -> MutexGuard<'_, Timer> {
 impl Timer {
     /// Whether the timer has expired. Returns true only once for each expiry.
     fn fires(&mut self) -> bool {
-        let fires = self
-            .last_keepalive
-            .is_some_and(|last_keepalive| last_keepalive.elapsed() > self.timeout);
+        let fires = self.last_keepalive.is_some_and(|last_keepalive| {
+            last_keepalive.elapsed() > self.timeout * (1 + u32::from(self.is_itco))
+        });
         if fires {
             self.last_keepalive = None;
             self.resets += 1;
@@ -179,7 +189,9 @@ impl Timer {
             IOCTL => {
                 if call.word(12)? == WDIOC_GETSUPPORT {
                     let options = if self.stops_on_close { 0 } else { MAGIC_CLOSE };
-                    return Ok(words(&[0, 0, 0, 0, options, 0, 0, 0, 0, 0, 0, 0, 0, 0]));
+                    let identity = if self.is_itco { "iTCO_wdt" } else { "Software Watchdog" };
+                    let info = format!("{identity:\0<32}");
+                    return Ok([&words(&[0, 0, 0, 0, options, 0]), info.as_bytes()].concat());
                 }
                 if call.word(12)? != WDIOC_SETTIMEOUT {
                     return Err(Errno::NOTTY);

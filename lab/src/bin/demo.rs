@@ -106,7 +106,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let mut step_begun = Instant::now();
     let hosts = if real { Hosts::Real } else { Hosts::Simulated };
     let options = ClusterOptions {
-        fencing: Fencing::Guards,
+        fencing: Fencing::Watchdogs,
         networks: real,
         ..ClusterOptions::new(3, hosts, programs.clone())
     };

@@ -23,6 +23,9 @@ use std::{
 /// Timeout for a response.
 pub const TIMEOUT: Duration = Duration::from_secs(1);
 
+/// The name under which the kernel's `softdog` presents itself.
+pub const SOFTDOG_IDENTITY: &str = "Software Watchdog";
+
 /// The SMBIOS manufacturer of every NovaCron guest. It appears in QEMU's arguments.
 pub const MANUFACTURER: &str = "NovaCron";
 

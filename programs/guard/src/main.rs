@@ -51,8 +51,12 @@ struct Options {
     /// The directory with the host's instances: `bodies` in the state directory of its driver.
     #[arg(long = "bodies", value_name = "DIRECTORY")]
     instances: PathBuf,
-    /// A watchdog device that no other program uses, such as /dev/watchdog. It resets the machine if the
-    /// guard hangs or cannot kill a guest. Without it, these failures are not covered.
+    /// Use the kernel's `softdog` if it is loaded. It resets the machine if the guard hangs or cannot kill a
+    /// guest. Without it, the cluster does not by default start this host's VMs elsewhere.
+    #[arg(long)]
+    softdog: bool,
+    /// A further watchdog device that no other program uses, such as the hardware's /dev/watchdog. It also
+    /// resets a machine whose kernel hangs, but only `softdog` is known to keep its time.
     #[arg(long, value_name = "DEVICE")]
     watchdog: Option<PathBuf>,
 }
@@ -95,11 +99,12 @@ fn run(options: &Options) -> Result<()> {
     let guests = Guests::of(instances.clone());
     let record = LeaseFile::open(&options.socket.with_extension("state"))?;
     let held = record.read().context("cannot read the recorded lease")?;
-    let (watchdog, stopping) = (OnceLock::new(), Arc::new(AtomicBool::new(false)));
+    let stopping = Arc::new(AtomicBool::new(false));
     signal_hook::flag::register(Signal::TERM.as_raw(), stopping.clone())?;
     let vms = VmDeadlines::open(options.socket.with_extension("vms"))
         .context("cannot read the VMs' deadlines")?;
-    let guard = Guard { record, vms, held: Mutex::new(held), guests, watchdog, stopping };
+    let guard =
+        Guard { record, vms, held: Mutex::new(held), guests, watchdogs: OnceLock::new(), stopping };
     std::thread::scope(|scope| {
         // Start this first: a restarted guard must enforce its deadline even if the rest fails.
         scope.spawn(|| guard.enforce_deadline());
@@ -133,14 +138,38 @@ fn listen_at(socket: &Path) -> std::io::Result<UnixListener> {
     Ok(listener)
 }
 
+/// Opens the device that the options name, and `softdog` unless that is it. The guard works without the latter.
+fn arm_watchdogs(options: &Options) -> Result<Vec<Watchdog>> {
+    let open = |device: &Path| {
+        let watchdog = Watchdog::open(device)?;
+        let effect = if watchdog.is_proof() {
+            "resets the machine if this guard hangs"
+        } else {
+            "is fed, but not relied on: it may fire late, or stop when this guard is killed"
+        };
+        log(&format!("{} {effect}", device.display()));
+        anyhow::Ok(watchdog)
+    };
+
+    let mut watchdogs = Vec::from_iter(options.watchdog.as_deref().map(open).transpose()?);
+    if options.softdog && !watchdogs.iter().any(Watchdog::is_proof) {
+        let device = watchdog::find_softdog().context("the module softdog is not loaded");
+        match device.and_then(|device| open(&device)) {
+            Ok(softdog) => watchdogs.push(softdog),
+            Err(error) => log(&format!("has no watchdog that counts as proof: {error:#}")),
+        }
+    }
+    Ok(watchdogs)
+}
+
 struct Guard {
     record: LeaseFile,
     /// `None` before the first lease since boot; until then the cluster does not know of this guard.
     held: Mutex<Option<HeldLease>>,
     vms: VmDeadlines,
     guests: Guests,
-    /// Set once the watchdog is armed.
-    watchdog: OnceLock<Watchdog>,
+    /// Set once the watchdogs are armed.
+    watchdogs: OnceLock<Vec<Watchdog>>,
     /// Set by SIGTERM.
     stopping: Arc<AtomicBool>,
 }
@@ -153,18 +182,8 @@ impl Guard {
     /// Runs the self-test, arms the watchdog and opens the socket.
     fn listen(&self, options: &Options, instances: &Path) -> Result<UnixListener> {
         run_self_test(&self.guests, instances)?;
-        if let (Some(device), None) = (&options.watchdog, self.watchdog.get()) {
-            let watchdog = Watchdog::open(device)?;
-            log(&match watchdog.survives_kill() {
-                true => {
-                    format!("{} resets the machine if this guard hangs", device.display())
-                }
-                false => format!(
-                    "{} stops when this guard is killed, so it is not relied on; the guard still ends guests",
-                    device.display()
-                ),
-            });
-            let _ = self.watchdog.set(watchdog);
+        if self.watchdogs.get().is_none() {
+            let _ = self.watchdogs.set(arm_watchdogs(options)?);
         }
         let listener = listen_at(&options.socket)
             .with_context(|| format!("cannot listen on {}", options.socket.display()))?;
@@ -277,9 +296,17 @@ impl Guard {
         Ok(())
     }
 
+    fn watchdogs(&self) -> &[Watchdog] {
+        self.watchdogs.get().map_or(&[], Vec::as_slice)
+    }
+
     fn pet(&self) {
-        let Some(Err(error)) = self.watchdog.get().map(Watchdog::pet) else { return };
-        log(&format!("cannot reset the watchdog's timer: {error}"));
+        // `softdog` is last in the list. Its feed must follow the check at once, and a BMC can take seconds.
+        for watchdog in self.watchdogs().iter().rev() {
+            if let Err(error) = watchdog.pet() {
+                log(&format!("cannot reset the watchdog's timer: {error}"));
+            }
+        }
     }
 
     /// Exits. The watchdog stays armed while there is a guest to fence; restarting the guard in time prevents the
@@ -289,11 +316,12 @@ impl Guard {
         let without_renewals = Rule { now: Duration::MAX, ..self.rule() };
 
         if self.worst_standing(without_renewals) == Standing::Current {
-            let disarmed = self.watchdog.get().map(Watchdog::disarm);
-            if let Some(Err(error)) = disarmed {
-                log(&format!("cannot disarm the watchdog: {error}"));
+            for watchdog in self.watchdogs() {
+                if let Err(error) = watchdog.disarm() {
+                    log(&format!("cannot disarm the watchdog: {error}"));
+                }
             }
-        } else if self.watchdog.get().is_some() {
+        } else if !self.watchdogs().is_empty() {
             log("guests are running: without a guard the watchdog resets the machine soon");
         }
         std::process::exit(0)
@@ -371,7 +399,10 @@ impl Guard {
     }
 
     fn level(&self, ttl: Duration) -> FencingLevel {
-        let watchdog = self.watchdog.get().filter(|watchdog| watchdog.survives_kill());
-        watchdog.map_or(FencingLevel::Guard, |_| FencingLevel::with_watchdog(ttl))
+        if self.watchdogs().iter().any(Watchdog::is_proof) {
+            FencingLevel::with_watchdog(ttl)
+        } else {
+            FencingLevel::Guard
+        }
     }
 }

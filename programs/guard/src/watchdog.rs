@@ -1,14 +1,17 @@
-//! The watchdog device, which resets the machine unless the guard keeps resetting its timer. It covers a guard that
+//! Watchdog devices, which reset the machine unless the guard keeps resetting their timers. They cover a guard that
 //! hangs and a guest that cannot be killed.
+//!
+//! Only the kernel's `softdog` counts as proof, since hardware need not keep the time that it reports: Intel's `iTCO_wdt`
+//! takes twice as long on many boards. Such a device is fed too, and resets a machine whose kernel hangs.
 
 use std::{
     fs::{File, OpenOptions},
     io::{self, Write},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::{Context, Result, ensure};
-use guard::WATCHDOG_TIMEOUT;
+use guard::{SOFTDOG_IDENTITY, WATCHDOG_TIMEOUT};
 use rustix::{
     io::Errno,
     ioctl::{Getter, Opcode, Updater, ioctl, opcode},
@@ -17,8 +20,17 @@ use rustix::{
 /// An armed watchdog device.
 pub(crate) struct Watchdog {
     device: File,
-    /// Whether it stays armed when this process is killed.
-    survives_kill: bool,
+    is_proof: bool,
+}
+
+/// The device of the kernel's `softdog`, if that module is loaded. /dev/watchdog may be the hardware's.
+pub(crate) fn find_softdog() -> Option<PathBuf> {
+    let mut devices = std::fs::read_dir("/sys/class/watchdog").ok()?.flatten();
+    let softdog = devices.find(|device| {
+        let identity = std::fs::read_to_string(device.path().join("identity"));
+        identity.is_ok_and(|identity| identity.trim_end() == SOFTDOG_IDENTITY)
+    })?;
+    Some(Path::new("/dev").join(softdog.file_name()))
 }
 
 impl Watchdog {
@@ -26,9 +38,13 @@ impl Watchdog {
     pub(crate) fn open(path: &Path) -> Result<Watchdog> {
         let opened = OpenOptions::new().write(true).open(path);
         let device = opened.with_context(|| format!("cannot open {}", path.display()))?;
-        // A device that does not report its options is not relied on.
-        let survives_kill = options(&device).is_ok_and(|options| options & MAGIC_CLOSE != 0);
-        let watchdog = Watchdog { device, survives_kill };
+
+        // Without magic close, a device disarms when the kernel closes it for a guard that was killed.
+        let is_proof = describe(&device).is_ok_and(|info| {
+            info.options & MAGIC_CLOSE != 0 && info.identity() == SOFTDOG_IDENTITY.as_bytes()
+        });
+        let watchdog = Watchdog { device, is_proof };
+
         let configured = watchdog.configure();
         if configured.is_err() {
             // An unusable watchdog must not reset the machine.
@@ -45,10 +61,9 @@ impl Watchdog {
         Ok(self.pet()?)
     }
 
-    /// Whether the watchdog still fires if this process is killed. Some devices disarm on any close, including the
-    /// kernel's at process exit.
-    pub(crate) fn survives_kill(&self) -> bool {
-        self.survives_kill
+    /// Whether the watchdog is known to fire in time, also if this process is killed.
+    pub(crate) const fn is_proof(&self) -> bool {
+        self.is_proof
     }
 
     /// Resets the watchdog's timer.
@@ -65,18 +80,27 @@ impl Watchdog {
 /// `WDIOF_MAGICCLOSE`: closing the device disarms it only after `V` was written.
 const MAGIC_CLOSE: u32 = 0x0100;
 
-/// `struct watchdog_info`: options, firmware version, and a name of 32 bytes.
-type WatchdogInfo = [u32; 10];
+/// `struct watchdog_info`.
+#[repr(C)]
+struct WatchdogInfo {
+    /// The `WDIOF_*` flags.
+    options: u32,
+    firmware_version: u32,
+    identity: [u8; 32],
+}
 
-/// Reads the device's `WDIOF_*` flags.
+impl WatchdogInfo {
+    fn identity(&self) -> &[u8] {
+        self.identity.split(|byte| *byte == 0).next().unwrap_or_default()
+    }
+}
+
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
-fn options(device: &File) -> Result<u32, Errno> {
+fn describe(device: &File) -> Result<WatchdogInfo, Errno> {
     const WDIOC_GETSUPPORT: Opcode = opcode::read::<WatchdogInfo>(b'W', 0);
     // SAFETY: for this opcode the kernel writes one `struct watchdog_info`, which has the size of `WatchdogInfo` and may
     // hold any bytes.
-    let support: WatchdogInfo =
-        unsafe { ioctl(device, Getter::<WDIOC_GETSUPPORT, WatchdogInfo>::new())? };
-    Ok(support[0])
+    unsafe { ioctl(device, Getter::<WDIOC_GETSUPPORT, WatchdogInfo>::new()) }
 }
 
 /// Returns the timeout that the device actually set, seconds.

@@ -116,6 +116,22 @@ fn watchdog_without_magic_close_is_not_relied_on() {
     assert_eq!(watchdog.resets(), 0, "its timer has expired instead");
 }
 
+/// Intel's watchdog reports the timeout that was set, and resets the machine only after twice that time.
+#[test]
+fn hardware_watchdog_is_fed_but_not_relied_on() {
+    if !can_run("a watchdog") || !has_watchdog() {
+        return;
+    }
+    let host = tempfile::tempdir().unwrap();
+    let watchdog = Watchdog::itco(host.path()).unwrap();
+    let mut guard = spawn_guard(host.path(), watchdog.path());
+    until("it listens", || host.path().join("guard.sock").exists());
+
+    assert_eq!(renew_lease(host.path(), 1, 20), "guard");
+    assert!(watchdog.is_armed());
+    stop(&mut guard);
+}
+
 #[test]
 fn device_that_is_not_a_watchdog_is_refused() {
     if !novacron_lab::isolate_test() {
