@@ -1,5 +1,6 @@
 //! Checks `novacron-net`, and what it needs of the machine: programs, kernel features, routes and an open firewall.
 
+mod bridges;
 mod firewall;
 mod iptables;
 mod nftables;
@@ -28,6 +29,8 @@ const DEFAULT_PORT: u16 = 4790;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Four heartbeats.
 const SILENCE_MAX_MS: u64 = 20_000;
+
+const RUN_AS_ROOT: &str = "run this as root, with the packages iproute2 and nftables installed";
 
 /// Each program, and its Debian package.
 const PROGRAMS: [(&str, &str); 3] =
@@ -65,6 +68,9 @@ pub(super) async fn check(config: &Config) -> Vec<Finding> {
             )),
             None => {}
         }
+        if host.driver.get_ref() == "libvirt" {
+            findings.extend(bridges::check(&format!("{check}.bridges")).await);
+        }
     }
     findings
 }
@@ -81,8 +87,7 @@ async fn check_host(check: &str, socket: &Path) -> Vec<Finding> {
     findings.extend(check_kernel(&format!("{check}.kernel")).await);
     findings.extend(check_peers(&format!("{check}.peers"), &observed));
     findings.extend(check_machine(check, &observed).await.unwrap_or_else(|error| {
-        let remedy = "run this as root, with the packages iproute2 and nftables installed";
-        vec![Finding::skipped(&format!("{check}.forwarding"), format!("{error:#}"), remedy)]
+        vec![Finding::skipped(&format!("{check}.forwarding"), format!("{error:#}"), RUN_AS_ROOT)]
     }));
     findings
 }
@@ -157,8 +162,7 @@ async fn probe(command: &str) -> Result<String> {
 async fn check_kernel(check: &str) -> Vec<Finding> {
     for command in ["ip link", "nft --version"] {
         if let Err(error) = probe(command).await {
-            let remedy = "run this as root, with the packages iproute2 and nftables installed";
-            return vec![Finding::skipped(check, format!("{error:#}"), remedy)];
+            return vec![Finding::skipped(check, format!("{error:#}"), RUN_AS_ROOT)];
         }
     }
     let mut findings = Vec::new();
@@ -275,14 +279,18 @@ fn check_routes(check: &str, routes: &[Route<'_>], prefixes: &[Prefix]) -> Vec<F
     findings
 }
 
-/// Checks the routes and firewalls of other programs.
-async fn check_machine(check: &str, observed: &Observed) -> Result<Vec<Finding>> {
-    let routes = output("ip", &["-4", "route"], TIMEOUT).await?;
+async fn read_tables() -> Result<Vec<ruleset::Table>> {
     let nft = output("nft", &["--json", "--terse", "list", "ruleset"], TIMEOUT).await?;
     // These programs are optional.
     let ipv4 = output("iptables-save", &[], TIMEOUT).await.unwrap_or_default();
     let ipv6 = output("ip6tables-save", &[], TIMEOUT).await.unwrap_or_default();
-    let (routes, tables) = (parse_routes(&routes), firewall::parse(&nft, &ipv4, &ipv6)?);
+    firewall::parse(&nft, &ipv4, &ipv6)
+}
+
+/// Checks the routes and firewalls of other programs.
+async fn check_machine(check: &str, observed: &Observed) -> Result<Vec<Finding>> {
+    let routes = output("ip", &["-4", "route"], TIMEOUT).await?;
+    let (routes, tables) = (parse_routes(&routes), read_tables().await?);
     let (prefixes, outside) =
         (observed.prefixes(), device_to(&routes, Ipv4Addr::UNSPECIFIED.into()));
     let mut findings = check_routes(&format!("{check}.routes"), &routes, &prefixes);

@@ -55,6 +55,23 @@ pub(super) fn check_forwarding(
     findings(check, tables, &[outgoing, reply, incoming], what, forwarding_remedy)
 }
 
+/// Checks the way from one port of a bridge to another.
+pub(super) fn check_bridge(check: &str, tables: &[Table], bridge: &str) -> Vec<Finding> {
+    let packet = Packet {
+        hook: "forward",
+        in_device: Some(bridge),
+        out_device: Some(bridge),
+        is_ipv6: false,
+        source: None,
+        destination: None,
+        protocol: "tcp",
+        port: None,
+        states: &["new"],
+    };
+    let what = format!("packets of guests on the bridge {bridge}");
+    findings(check, tables, &[packet], &what, |dropped| bridge_remedy(dropped, bridge))
+}
+
 /// Checks the tunnels' port. `peers` has each peer's address, and the device that leads to it.
 pub(super) fn check_port(
     check: &str,
@@ -130,16 +147,41 @@ fn forwarding_remedy(dropped: &Dropped<'_>) -> String {
         Owner::Ufw => {
             format!("ufw route allow in on {HOST_DEVICE} && ufw route allow out on {HOST_DEVICE}")
         }
-        Owner::Other => {
-            let is_docker = dropped.table.chains.contains_key("DOCKER-USER");
-            let chain = if is_docker { "DOCKER-USER" } else { dropped.base_chain };
-            let options = match dropped.table.program {
-                "nft" => ["iifname", "oifname"],
-                _ => ["-i", "-o"],
-            };
-            accept(dropped.table, chain, &options.map(|option| format!("{option} {HOST_DEVICE}")))
-        }
+        Owner::Other => accept(
+            dropped.table,
+            forwarding_chain(dropped),
+            &device_matches(dropped.table, HOST_DEVICE),
+        ),
     }
+}
+
+fn bridge_remedy(dropped: &Dropped<'_>, bridge: &str) -> String {
+    match owner(dropped.table) {
+        Owner::Firewalld => {
+            "firewall-cmd --permanent --add-forward && firewall-cmd --reload".to_owned()
+        }
+        Owner::Ufw => format!("ufw route allow in on {bridge} out on {bridge}"),
+        Owner::Other => accept(
+            dropped.table,
+            forwarding_chain(dropped),
+            &[device_matches(dropped.table, bridge).join(" ")],
+        ),
+    }
+}
+
+/// The chain for an admin's own rules. Docker rewrites the base chain.
+fn forwarding_chain<'a>(dropped: &Dropped<'a>) -> &'a str {
+    if dropped.table.chains.contains_key("DOCKER-USER") {
+        "DOCKER-USER"
+    } else {
+        dropped.base_chain
+    }
+}
+
+/// The matches for packets that come in through a device, and for those that go out.
+fn device_matches(table: &Table, device: &str) -> [String; 2] {
+    let options = if table.program == "nft" { ["iifname", "oifname"] } else { ["-i", "-o"] };
+    options.map(|option| format!("{option} {device}"))
 }
 
 fn port_remedy(dropped: &Dropped<'_>, port: u16) -> String {

@@ -61,6 +61,20 @@ fn firewall_that_drops_forwarding_is_named_with_its_remedy() {
 }
 
 #[test]
+fn docker_cuts_off_a_bridge_also_when_networks_are_let_through() {
+    let remedy = "iptables -I DOCKER-USER -i br0 -o br0 -j ACCEPT";
+    let found = "chain FORWARD of table ip filter drops packets of guests on the bridge br0";
+    for (name, bridge, expected) in [
+        ("docker", "br0", (Bad, found, remedy)),
+        ("docker-repaired", "br0", (Bad, found, remedy)),
+        ("docker", "docker0", GOOD),
+        ("ufw", "br0", (Bad, found, "ufw route allow in on br0 out on br0")),
+    ] {
+        check(&firewall::check_bridge("c", &tables(name), bridge), expected);
+    }
+}
+
+#[test]
 fn firewall_that_drops_the_tunnels_is_named_with_its_remedy() {
     let firewalld =
         "firewall-cmd --permanent --zone=public --add-port=4790/udp && firewall-cmd --reload";
