@@ -14,6 +14,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("novacron-previous-domain", 0),
     ("novacron-plumbing", 0),
     ("novacron-guard", 0),
+    ("novacron-canary", 0),
     ("novacron-disk-agent", 0),
     ("novacron-backup-job", 0),
     ("novacron-backup", 1),
