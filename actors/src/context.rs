@@ -76,9 +76,7 @@ impl NodeContext {
     /// Proposes a command about advice, and logs a failure. Returns whether it was accepted.
     pub(crate) async fn propose_advice(&self, command: AdviceCommand) -> bool {
         let result = self.store.propose_as_node(Command::Advice(command)).await;
-        result
-            .inspect_err(|error| tracing::warn!(%error, "cannot update the advice; retrying later"))
-            .is_ok()
+        self.problems.task("advice", "update the advice").report_proposal(result).is_some()
     }
 
     /// Returns the machines and zones that this node drives.

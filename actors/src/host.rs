@@ -41,6 +41,7 @@ use domain::{
     instance::{Action, Instance},
     provider::Provider,
 };
+use drivers::Retry;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use raft_store::Consistency;
 use telemetry::CountGuard;
@@ -116,8 +117,6 @@ pub(crate) struct HostState {
     next_driver_check: Instant,
     /// The protocol that was in force at the last check of the driver. A newer one may let the node report more.
     checked_protocol: u32,
-    /// Whether the last check of the driver failed. Only the first failure in a row is logged.
-    has_driver_check_failed: bool,
     /// Earliest time for the next report of disk usage.
     next_space_report: Instant,
     /// Whether this actor has verified that the disks on the host belong to it.
@@ -158,6 +157,7 @@ impl HostActor {
                 auth_failures,
                 agents,
                 secrets: context.secrets.clone(),
+                problems: context.problems.clone(),
                 long_calls: waiting::LongCalls::default(),
             },
             driver_changes,
@@ -175,7 +175,6 @@ impl HostActor {
             next_sweep: Instant::now(),
             next_driver_check: Instant::now(),
             checked_protocol: 0,
-            has_driver_check_failed: false,
             next_space_report: Instant::now(),
             owner_verified: false,
             orphans_kept: 0,
@@ -341,7 +340,10 @@ impl HostState {
         match Actor::spawn_linked(None, InstanceActor::new(), Box::new(task), me.get_cell()).await {
             Ok((actor, _)) => drop(self.running_actions.insert(instance.id, actor.get_id())),
             Err(error) => {
-                tracing::warn!(instance = %instance.id, %error, "cannot start an action on an instance; retrying");
+                self.context
+                    .problems
+                    .vm(instance.vm, "start an action")
+                    .failed(&error, Retry::Soon);
                 self.recheck_at.insert((Instant::now() + RETRY_DELAY, instance.id));
             }
         }

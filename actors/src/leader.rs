@@ -60,7 +60,7 @@ impl Stepper for Leader {
         let mut wake = begun + INTERVAL;
         if store.status().is_leader {
             if proposal::awaits_upgrade(&store.view().state) {
-                lead_upgrade(store, ticks, &mut duties.observer).await;
+                lead_upgrade(context, ticks, &mut duties.observer).await;
                 return Ok(Duration::ZERO);
             }
 
@@ -70,7 +70,7 @@ impl Stepper for Leader {
                 if let Some(term) = tick(store).await {
                     ticks.send_replace(Some(term));
                 }
-                duties.observer.reconcile(store).await;
+                duties.observer.reconcile(store, &context.problems).await;
                 duties.fencers.start_due_agents(context);
             }
             let retry_at = duties.placer.run_pass(store, is_tick_due).await;
@@ -91,14 +91,16 @@ impl Stepper for Leader {
 
 /// One step of the leader until the protocol is raised. No node can renew a lease in that time, so it neither advances
 /// lease time nor fences hosts.
-async fn lead_upgrade(store: &Store, ticks: &Ticks, observer: &mut MembershipManager) {
+async fn lead_upgrade(context: &NodeContext, ticks: &Ticks, observer: &mut MembershipManager) {
+    let store = &context.store;
+
     // A read stands in for the tick, at which the task that raises the protocol runs.
     if let Some(term) = own_term(store, Consistency::Linearizable).await {
         ticks.send_replace(Some(term));
     }
 
     // The upgrade may need the removal of a node.
-    observer.reconcile(store).await;
+    observer.reconcile(store, &context.problems).await;
     let _ = tokio::time::timeout(INTERVAL, store.await_upgrade()).await;
 }
 

@@ -78,4 +78,4 @@ pub use problems::Problems;
 pub use receivers::{AlertReceiver, MailServer, ReceiverKind, ReceiverSecret, Receivers};
 pub use root::ActorSystem;
 pub use series::{Sample, Statistic, Step};
-pub use task::TASKS;
+pub use task::{TASKS, missing_watchdog};

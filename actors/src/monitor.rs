@@ -223,7 +223,9 @@ impl Monitor {
 
     /// Writes all buffered samples. Blocks on file I/O.
     pub fn flush(&self) {
-        while self.write_batch() > 0 {}
+        let failed =
+            |error: &io::Error| tracing::warn!(%error, "cannot write the usage history to disk");
+        while self.write_batch().inspect_err(failed).is_ok_and(|written| written > 0) {}
     }
 
     fn series(&self, subject: SeriesSubject) -> Series {
@@ -235,7 +237,7 @@ impl Monitor {
     }
 
     /// Writes the next batch of files, and returns the number written before any failure.
-    pub(crate) fn write_batch(&self) -> usize {
+    pub(crate) fn write_batch(&self) -> io::Result<usize> {
         let next: Vec<_> = {
             let mut buffers = self.buffers();
             let after = match buffers.cursor {
@@ -262,7 +264,7 @@ impl Monitor {
             };
             next.into_iter().map(pending_of).collect()
         };
-        let (mut written, mut failed) = (0, None);
+        let mut failed = None;
         for (subject, last_s, samples) in &next {
             let series = self.series(*subject);
             let done = match samples.last() {
@@ -273,12 +275,8 @@ impl Monitor {
                 Ok(()) => self.buffers().mark_written(*subject, samples),
                 Err(error) => failed = Some(error),
             }
-            written += usize::from(failed.is_none());
         }
-        if let Some(error) = failed {
-            tracing::warn!(%error, "cannot write the usage history to disk");
-        }
-        written
+        failed.map_or(Ok(next.len()), Err)
     }
 
     /// Records the samples of all VMs and hosts, and closes the files of subjects that are no longer measured.
@@ -334,7 +332,7 @@ mod tests {
             let samples = (0..VMS).map(|number| (vm(number), Sample::default()));
             // 3 s into the 10 s slot.
             monitor.record(BEGIN + 10 * turn + 3, samples.collect());
-            assert_eq!(monitor.write_batch(), FILES_PER_BATCH);
+            assert_eq!(monitor.write_batch().unwrap(), FILES_PER_BATCH);
             assert_eq!(files(), expected, "after turn {turn}");
             check(&monitor, turn + 1);
         }
@@ -366,16 +364,16 @@ mod tests {
             assert_eq!(read(Step::Minutes10), [(0, 3.75)], "{when}");
         };
         check_steps("while it is buffered");
-        monitor.write_batch();
+        monitor.write_batch().unwrap();
         check_steps("when it is written");
         monitor.record(BEGIN + 70, BTreeMap::new());
-        monitor.write_batch();
+        monitor.write_batch().unwrap();
         check_steps("when it has ended");
         let series = Series::at(data.path().join("series").join(vm(0).file_name()));
         assert_eq!(
             series.read(Statistic::Mean, Step::Minutes10, BEGIN, BEGIN + 600).unwrap(),
             [(BEGIN, cpus(3.75))]
         );
-        assert_eq!(monitor.write_batch(), 0, "nothing is buffered any more");
+        assert_eq!(monitor.write_batch().unwrap(), 0, "nothing is buffered any more");
     }
 }

@@ -6,6 +6,7 @@
 mod compute {
     pub(super) mod addresses;
     pub(super) mod expiry;
+    pub(super) mod failover_proof;
     pub(super) mod geography;
     pub(super) mod health;
     pub(super) mod image_replicas;
@@ -59,6 +60,8 @@ mod monitoring {
     pub(super) mod monitor;
     pub(super) mod readings;
 }
+
+pub use compute::failover_proof::missing_watchdog;
 
 use crate::periodic::{PeriodicTask, TaskEntry};
 

@@ -22,6 +22,7 @@ pub(crate) mod protocol4;
 pub(crate) mod protocol5;
 pub(crate) mod protocol6;
 pub(crate) mod protocol7;
+pub(crate) mod protocol8;
 mod upgrade;
 mod wording;
 

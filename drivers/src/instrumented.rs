@@ -138,6 +138,7 @@ instrument! {
     traced_call discard(vm: VmId, fence: Fence, pool: &Name, identity: PoolId) -> ();
     call console_log(vm: VmId, offset: u64, bytes_max: usize) -> (Vec<u8>, u64);
     call usage(vm: VmId) -> Usage;
+    call layers(vm: VmId) -> u32;
     call cpus() -> Cpus;
     call addresses(vm: VmId) -> Vec<IpAddr>;
     call check_health(vm: VmId, check: &HealthCheck) -> CheckResult;

@@ -13,10 +13,12 @@ mod encryption;
 mod error;
 mod guard;
 mod instrumented;
+mod kernel;
 mod launch_spec;
 mod listing;
 mod migration;
 mod observation;
+mod problem;
 mod transfer;
 
 pub mod config_drive;
@@ -41,6 +43,7 @@ pub use encryption::{DiskKey, Encryption, KeySource};
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
+pub use kernel::{AIO_LIMIT_FILE, AIO_REQUESTS_MIN, AIO_REQUESTS_PER_GUEST};
 pub use launch_spec::{Connection, Hardware, LaunchSpec, RoutedNic};
 pub use listing::{ListedCopy, Listing};
 pub use migration::{Migration, OutgoingMigration, QEMU_WITHOUT_LOST_WRITES};
@@ -48,6 +51,7 @@ pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
 };
 pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
+pub use problem::{DriverProblem, Retry, Streaks};
 pub use transfer::{Blocks, Extent, Part, Transfers, volume_orphan_id};
 
 use std::{
@@ -195,6 +199,11 @@ pub trait Driver: Send + Sync + 'static {
     /// Lists the devices that the host offers to guests; with `all`, also those that it could offer.
     async fn devices(&self, _all: bool) -> Result<Vec<Device>, DriverError> {
         Ok(Vec::new())
+    }
+
+    /// The largest number of layers that a disk of the instance has. Snapshots add layers, and merges remove them.
+    async fn layers(&self, _vm: VmId) -> Result<u32, DriverError> {
+        Err(DriverError::new(ErrorKind::Permanent, "the driver of this host does not count layers"))
     }
 
     /// Marks a free device as cleaned, so that any project can get it.

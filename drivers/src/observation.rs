@@ -11,7 +11,7 @@ use domain::{
     name::Name,
 };
 
-use crate::{DriverError, Ownership};
+use crate::{DriverError, DriverProblem, Ownership};
 
 /// The observed state of an instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,6 +101,8 @@ pub struct HostObservation {
     pub instances: Vec<Observation>,
     /// The instances that could not be observed, with the error. Their guests may be running.
     pub errors: BTreeMap<VmId, DriverError>,
+    /// The driver's background steps that keep failing.
+    pub problems: Vec<DriverProblem>,
 }
 
 /// A guest's resource usage since its start.

@@ -121,6 +121,11 @@ impl Cluster {
         cluster.write(ACCESS, &cluster.access)?;
         cluster.start_node(0)?;
         cluster.await_ready(0).await?;
+        if cluster.options.hosts == Hosts::Real
+            && matches!(cluster.options.fencing, Fencing::Guards | Fencing::GuardsAndAgents)
+        {
+            cluster.novacron(0, &["setting", "set", "failover-by-guard", "1"])?;
+        }
         for (setting, value) in &cluster.options.settings {
             cluster.novacron(0, &["setting", "set", setting, &value.to_string()])?;
         }

@@ -13,8 +13,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use actors::Problems;
 use anyhow::{Context, Result, ensure};
 use domain::id::NodeId;
+use drivers::Retry;
 use raft_store::Store;
 
 use crate::{
@@ -63,7 +65,7 @@ impl ManagedTls {
     }
 
     /// Follows the cluster's members and its CA, and renews the certificates, until the task is dropped.
-    pub async fn maintain(self, store: Store) {
+    pub async fn maintain(self, store: Store, problems: Arc<Problems>) {
         const POLL_INTERVAL: Duration = Duration::from_millis(500);
         const CHECK_INTERVAL: Duration = Duration::from_secs(60);
         const RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -83,9 +85,10 @@ impl ManagedTls {
                     Err(error) => Err(error),
                 };
                 (trusted, used, is_loaded) = (members, keys, applied.is_ok());
-                if let Err(error) = applied {
-                    let error = format!("{error:#}");
-                    tracing::error!(%error, "cannot set up TLS for live migration; retrying");
+
+                let step = problems.task("migration_tls", "set up TLS for live migration");
+                let applied = applied.map_err(|error| format!("{error:#}"));
+                if step.report_with(Retry::After(delay), applied).is_none() {
                     (due, delay) = (Instant::now() + delay, (delay * 2).min(RETRY_DELAY_MAX));
                 } else {
                     self.keyring.set_in_libvirt(Arc::downgrade(&used));

@@ -24,7 +24,7 @@ use domain::node::NodeProblemKind;
 use raft_store::{Consistency, Store, View, until_next_interval};
 
 use crate::{api::Recorder, clock::wall_ms, config::MaintenanceSection, files::IdentityFiles};
-use failure::{LastFailure, Source};
+use failure::Source;
 
 /// The parts of a node's configuration that the tasks use.
 #[derive(Clone, Default)]

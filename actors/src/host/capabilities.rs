@@ -39,10 +39,9 @@ impl HostState {
         let (host, Answers { cpus, lacks }) = (&self.context.host, answers);
         let Some(row) = state.hosts.get(&host.id) else { return };
         let failure = lacks.as_ref().err().or(cpus.as_ref().err()).cloned();
-        if let Some(error) = failure.as_ref().filter(|_| !self.has_driver_check_failed) {
-            tracing::warn!(host = %host.name, error, "cannot get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them; retrying");
-        }
-        self.has_driver_check_failed = failure.is_some();
+        let activity = "get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them";
+        self.context.step(activity).report(failure.as_ref().map_or(Ok(()), Err));
+
         let capabilities = lacks.map(|lacks| row.capability_reports(&lacks));
         let cpus = cpus.ok().and_then(|cpus| row.cpu_report(cpus));
         for command in cpus.into_iter().chain(capabilities.unwrap_or_default()) {

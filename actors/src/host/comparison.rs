@@ -29,8 +29,12 @@ impl HostState {
             let context = self.context.clone();
             let state = state.clone();
             self.listings.spawn(place, async move {
-                if let Err(error) = report(&context, &state, place).await {
-                    tracing::warn!(host = %context.host.name, %error, "cannot list the disks, so the host starts no guest; retrying");
+                let reported = report(&context, &state, place).await;
+                if context
+                    .step("list the disks, so the host starts no guest")
+                    .report(reported)
+                    .is_none()
+                {
                     tokio::time::sleep(Duration::from_millis(fastrand::u64(2_000..5_000))).await;
                 }
             });

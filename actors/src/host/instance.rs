@@ -32,6 +32,7 @@ use crate::{
     context::{AuthFailures, DiskAgents},
     files::ImageFiles,
     gate,
+    problems::{Problems, Step},
     reporter::Reporter,
 };
 
@@ -63,6 +64,14 @@ pub(super) struct HostContext {
     pub(super) agents: Arc<DiskAgents>,
     pub(super) secrets: Arc<dyn Secrets>,
     pub(super) long_calls: LongCalls,
+    pub(super) problems: Arc<Problems>,
+}
+
+impl HostContext {
+    /// A background step for the host.
+    pub(super) fn step(&self, activity: &str) -> Step<'_> {
+        self.problems.host(&self.host, activity)
+    }
 }
 
 /// The fields of a report besides the observation.

@@ -60,10 +60,8 @@ impl HostState {
         for orphans in orphans.chunks(limit::BATCH_MAX) {
             tracing::info!(host = %host.name, count = orphans.len(), "found VMs that the restored state has on other hosts; keeping them here");
             let command = InstanceCommand::ClaimStrays(orphans.iter().map(found).collect());
-            if let Err(error) = self.context.store.propose_as_node(Command::Instance(command)).await
-            {
-                tracing::warn!(host = %host.name, %error, "cannot report the VMs that were found; retrying");
-            }
+            let result = self.context.store.propose_as_node(Command::Instance(command)).await;
+            self.context.step("report the VMs that were found").report_proposal(result);
         }
     }
 
@@ -76,10 +74,9 @@ impl HostState {
             reason: ORPHAN_REASON.to_owned(),
         };
         tracing::warn!(vm = %orphan.vm, "setting aside an instance that does not belong on this host");
-        if let Err(error) =
-            with_timeout(self.context.host.driver.release_keep_disks(&record, orphan.fence)).await
-        {
-            tracing::warn!(vm = %orphan.vm, %error, "cannot set aside an instance that does not belong on this host; retrying");
-        }
+        let released =
+            with_timeout(self.context.host.driver.release_keep_disks(&record, orphan.fence));
+        let activity = format!("set aside VM {}, which does not belong on this host", orphan.vm);
+        self.context.step(&activity).report(released.await);
     }
 }

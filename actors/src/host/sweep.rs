@@ -11,7 +11,7 @@ use domain::{
     id::VmId,
     instance::{Failure, Instance, ObservedState, Phase, Report, Role},
 };
-use drivers::{DriverError, Observation};
+use drivers::{DriverError, Observation, Retry};
 use raft_store::Store;
 use raft_store::until_next_interval;
 use tokio::time::Instant;
@@ -26,21 +26,24 @@ use super::{
 use crate::context::{LocalHost, wall_ms};
 
 /// Reports the pools that a host sees, if they differ from the state.
-pub(crate) async fn report_pools(store: &Store, host: &LocalHost, state: &State) {
+pub(crate) async fn report_pools(
+    store: &Store,
+    host: &LocalHost,
+    state: &State,
+) -> Result<(), String> {
     // Do not wait for a hanging file system.
     const TIMEOUT: Duration = Duration::from_secs(3);
-    let Some(row) = state.hosts.get(&host.id) else { return };
-    let Ok(Ok(pools)) = tokio::time::timeout(TIMEOUT, host.driver.pools()).await else {
-        tracing::warn!(host = %host.name, "cannot inspect the host's pools; retrying");
-        return;
-    };
+    let Some(row) = state.hosts.get(&host.id) else { return Ok(()) };
+    let pools = ask_within(TIMEOUT, host.driver.pools()).await?;
     if pools == *row.pools() {
-        return;
+        return Ok(());
     }
+
     let command = HostCommand::Pools { host: host.id, fence: row.fence, pools };
     if let Err(error) = store.propose_as_node(Command::Host(command)).await {
         tracing::debug!(host = %host.name, %error, "cannot report the host's pools");
     }
+    Ok(())
 }
 
 impl HostState {
@@ -56,18 +59,19 @@ impl HostState {
         }
         machine_record::expect_machines(&*self.context.host.driver, state, self.context.host.id);
         self.check_capabilities(state).await;
-        let observed = match with_timeout(self.context.host.driver.observe_all()).await {
-            Ok(observed) => observed,
-            Err(error) => {
-                self.record_list_failure(&error);
-                tracing::warn!(host = %self.context.host.name, %error, "cannot list the instances on the host; retrying");
-                return;
-            }
-        };
+
+        let observed = with_timeout(self.context.host.driver.observe_all()).await;
+        let observed = observed.inspect_err(|error| self.record_list_failure(error));
+        let step = self.context.step("list the instances on the host");
+        let Some(observed) = step.report(observed) else { return };
+
+        let problems = &self.context.problems;
+        problems.set_of_driver(&self.context.host, observed.problems);
         let mut inspect_errors = observed.errors;
         for (vm, error) in &inspect_errors {
-            tracing::warn!(%vm, host = %self.context.host.name, %error, "cannot inspect an instance; retrying");
+            problems.vm(*vm, "inspect the VM's instance").failed(error, Retry::Soon);
         }
+
         let mut observed: BTreeMap<VmId, Observation> =
             observed.instances.into_iter().map(|seen| (seen.vm, seen)).collect();
         if is_zone {
@@ -76,8 +80,11 @@ impl HostState {
         }
         let present = observed.keys().chain(inspect_errors.keys()).copied().collect();
         if !is_zone && self.has_lost_disks(state, &present).await {
-            tracing::error!(host = %self.context.host.name, "the disks of the host's VMs are missing; check that their file system is mounted");
-            return;
+            let error = "they are missing; check that their file system is mounted";
+            return self
+                .context
+                .step("find the disks of the host's VMs")
+                .failed(&error, Retry::Soon);
         }
         let mut reports = tokio::task::JoinSet::new();
         for instance in state.instances_on(self.context.host.id) {
@@ -117,7 +124,8 @@ impl HostState {
     }
 
     async fn report_resources(&mut self, state: &State) {
-        report_pools(&self.context.store, &self.context.host, state).await;
+        let reported = report_pools(&self.context.store, &self.context.host, state).await;
+        self.context.step("inspect the host's pools").report(reported);
         self.report_bridges(state).await;
         self.report_space(state).await;
         self.report_devices(state).await;
@@ -129,8 +137,8 @@ impl HostState {
         const TIMEOUT: Duration = Duration::from_secs(3);
         let host = &self.context.host;
         let Some(row) = state.hosts.get(&host.id) else { return };
-        let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, host.driver.bridges()).await else {
-            tracing::debug!(host = %host.name, "cannot get the bridges from the host's driver");
+        let found = ask_within(TIMEOUT, host.driver.bridges()).await;
+        let Some(found) = self.context.step("list the host's bridges").report(found) else {
             return;
         };
         let Some(command) = row.bridge_report(found) else { return };
@@ -144,12 +152,11 @@ impl HostState {
         let host = &self.context.host;
         let row = state.hosts.get(&host.id).filter(|row| row.supports(Capability::Hardware));
         let Some(row) = row else { return };
-        let devices = match ask(host.driver.devices(false)).await {
-            Ok(found) => drivers::device::stock(&found),
-            Err(error) => {
-                return tracing::debug!(host = %host.name, error, "cannot get the devices from the host's driver");
-            }
+        let found = ask(host.driver.devices(false)).await;
+        let Some(found) = self.context.step("list the host's devices").report(found) else {
+            return;
         };
+        let devices = drivers::device::stock(&found);
         if devices == *row.devices() {
             return;
         }
@@ -165,9 +172,8 @@ impl HostState {
         let instances =
             state.instances_on(host.id).filter(|it| it.spec.tpm && it.spec.has_firmware_disk());
         let keys = instances.filter_map(|it| state.vms.get(&it.vm)?.disk_key()).collect();
-        if let Err(error) = ask(host.driver.send_keys(keys)).await {
-            tracing::debug!(host = %host.name, error, "cannot send keys to the host's driver");
-        }
+        let sent = ask(host.driver.send_keys(keys)).await;
+        self.context.step("send keys to the host's driver").report(sent);
     }
 
     /// Reports disk usage if it differs from the state. At most once a minute, to ignore short-lived changes.
@@ -181,10 +187,8 @@ impl HostState {
         if Instant::now() < self.next_space_report {
             return;
         }
-        let Ok(Ok(seen)) = tokio::time::timeout(TIMEOUT, host.driver.space()).await else {
-            tracing::debug!(host = %host.name, "cannot get the disk usage from the host's driver");
-            return;
-        };
+        let seen = ask_within(TIMEOUT, host.driver.space()).await;
+        let Some(seen) = self.context.step("measure the host's disks").report(seen) else { return };
         // The kind of a pool can be reported only after the pool itself, so that report must not wait a minute.
         let has_new_pool =
             seen.states.keys().any(|id| row.pools().values().all(|known| known != id));
@@ -207,10 +211,16 @@ impl HostState {
 pub(super) async fn ask<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, String> {
-    const TIMEOUT: Duration = Duration::from_secs(5);
-    match tokio::time::timeout(TIMEOUT, call).await {
+    ask_within(Duration::from_secs(5), call).await
+}
+
+async fn ask_within<T>(
+    timeout: Duration,
+    call: impl Future<Output = Result<T, DriverError>>,
+) -> Result<T, String> {
+    match tokio::time::timeout(timeout, call).await {
         Ok(result) => result.map_err(|error| error.to_string()),
-        Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
+        Err(_) => Err(format!("no answer in {timeout:?}")),
     }
 }
 

@@ -14,7 +14,7 @@ use domain::{
     vm::Vm,
     volume::VolumeCommand,
 };
-use drivers::{Driver, DriverError};
+use drivers::{Driver, DriverError, Retry};
 use tokio::time::Instant;
 
 use super::{
@@ -137,11 +137,15 @@ impl HostState {
         }
         let mut removed_files = Vec::new();
         for (files, removed) in self.volumes.removing.finished().await {
+            let step = self.context.step("remove the files of a disk");
             let Err(error) = removed else {
+                step.succeeded();
                 removed_files.push(files);
                 continue;
             };
-            tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
+            if step.record_failure(&error.to_string(), Retry::Soon) {
+                tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
+            }
             self.volumes.back_off();
             let waiting = deleted_vm(state, &files).filter(|vm| vm.operation.is_some());
             if let Some(vm) = waiting {

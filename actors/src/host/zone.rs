@@ -140,13 +140,9 @@ impl HostState {
     /// Deletes this cluster's machines that certainly belong to no VM.
     pub(super) async fn collect_garbage(&mut self, state: &State) {
         let host = self.context.host.clone();
-        let found = match with_timeout(host.driver.orphans(&state.vms_in_region(host.id))).await {
-            Ok(found) => found,
-            Err(error) => {
-                tracing::debug!(host = %host.name, %error, "cannot list the machines that belong to no VM");
-                return;
-            }
-        };
+        let found = with_timeout(host.driver.orphans(&state.vms_in_region(host.id))).await;
+        let step = self.context.step("list the machines that belong to no VM");
+        let Some(found) = step.report(found) else { return };
         if found.is_empty() {
             self.orphaned_since.clear();
             self.orphans_kept = 0;
@@ -174,9 +170,9 @@ impl HostState {
                 GcDecision::Delete => {
                     let source = self.context.provider.as_ref().map(|it| it.kind.as_str());
                     tracing::warn!(host = %host.name, source_provider = source, machine = orphan.id, vm = orphan.name, "deleting a rented machine that belongs to no VM");
-                    if let Err(error) = with_timeout(host.driver.delete_orphan(&orphan.id)).await {
-                        tracing::warn!(host = %host.name, machine = orphan.id, %error, "cannot delete a rented machine that belongs to no VM; retrying");
-                    }
+                    let deleted = with_timeout(host.driver.delete_orphan(&orphan.id)).await;
+                    let activity = format!("delete machine {}, which belongs to no VM", orphan.id);
+                    self.context.step(&activity).report(deleted);
                 }
             }
             self.orphaned_since.insert(orphan.id, since);
@@ -203,9 +199,9 @@ impl HostState {
             return;
         }
         tracing::warn!(host = %host.name, machine = orphan.id, vm = orphan.name, "shutting down a machine that was rented before the restore: its VM runs elsewhere");
-        if let Err(error) = with_timeout(host.driver.shutdown(vm, row.fence)).await {
-            tracing::warn!(host = %host.name, machine = orphan.id, %error, "cannot shut down a machine whose VM runs elsewhere; retrying");
-        }
+        let result = with_timeout(host.driver.shutdown(vm, row.fence)).await;
+        let activity = format!("shut down machine {}, whose VM runs elsewhere", orphan.id);
+        self.context.step(&activity).report(result);
     }
 }
 

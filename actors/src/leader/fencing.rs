@@ -17,6 +17,7 @@ use tokio::{task::JoinHandle, time::Instant};
 use crate::{
     context::{FencingAgent, NodeContext},
     power_program,
+    problems::Problems,
 };
 
 /// First and longest delay before a failed agent is run again.
@@ -82,7 +83,12 @@ impl FencingRunner {
                 Some(last_run) => last_run.retries.saturating_add(1),
                 None => 0,
             };
-            let handle = tokio::spawn(fence(store.clone(), agent, Host::clone(host)));
+            let handle = tokio::spawn(fence(
+                store.clone(),
+                context.problems.clone(),
+                agent,
+                Host::clone(host),
+            ));
             self.last_run.insert(host.id, AgentRun { handle, retries, started_at: Instant::now() });
         }
     }
@@ -136,7 +142,7 @@ fn needs_fencing(state: &State, host: &Host) -> bool {
 }
 
 /// Runs one agent, if the host still needs it. The caller retries failures.
-async fn fence(store: Store, agent: Agent, host: Host) {
+async fn fence(store: Store, problems: Arc<Problems>, agent: Agent, host: Host) {
     // A leader that was paused and deposed meanwhile must not power off a healthy host.
     let newest = match store.read(Consistency::Linearizable).await {
         Ok(newest) => newest,
@@ -151,7 +157,7 @@ async fn fence(store: Store, agent: Agent, host: Host) {
     }
 
     match agent {
-        Agent::Program(agent) => run_program(&store, &agent, &host).await,
+        Agent::Program(agent) => run_program(&store, &problems, &agent, &host).await,
         Agent::Provider(vm)
             if newest.state.vms.get(&vm).is_some_and(|it| it.desired != Desired::Killed) =>
         {
@@ -167,15 +173,18 @@ async fn fence(store: Store, agent: Agent, host: Host) {
 }
 
 /// Runs a fencing agent, and reports to the cluster when the host is off.
-async fn run_program(store: &Store, agent: &FencingAgent, host: &Host) {
+async fn run_program(store: &Store, problems: &Problems, agent: &FencingAgent, host: &Host) {
     let Some(boot) = host.boot() else { return };
     tracing::warn!(host = %host.name, program = %agent.program.display(), "the host is unreachable; powering it off with its fencing agent");
-    if let Err(reason) =
-        power_program::run(&agent.host, &agent.program, &agent.arguments, agent.timeout).await
-    {
-        tracing::error!(host = %host.name, why = reason, "the fencing agent failed; retrying");
+
+    let result =
+        power_program::run(&agent.host, &agent.program, &agent.arguments, agent.timeout).await;
+    let step =
+        problems.task("fencing", &format!("power host {} off with its fencing agent", host.name));
+    if step.report(result).is_none() {
         return;
     }
+
     let command = HostCommand::PoweredOff { host: host.id, boot, fence: host.fence };
     match store.propose_as_node(Command::Host(command)).await {
         Ok(_) => tracing::warn!(host = %host.name, "the host was powered off"),

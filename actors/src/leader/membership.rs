@@ -9,6 +9,8 @@ use std::{
 use domain::{State, id::NodeId, setting::Key};
 use raft_store::{Status, Store};
 
+use crate::problems::Problems;
+
 /// Most entries that a node may lag and still count as caught up.
 const LAG_MAX: u64 = 1_000;
 /// How long a learner must stay caught up before it is promoted: longer than an outage can go unnoticed. Until then the
@@ -115,7 +117,7 @@ pub(crate) struct MembershipManager {
 }
 
 impl MembershipManager {
-    pub(crate) async fn reconcile(&mut self, store: &Store) {
+    pub(crate) async fn reconcile(&mut self, store: &Store, problems: &Problems) {
         let status = store.status();
         let view = store.view();
         self.observe(&status);
@@ -133,11 +135,8 @@ impl MembershipManager {
             MembershipChange::Remove(node) => store.remove_peer(*node).await,
             MembershipChange::StepDown(to) => store.transfer_leader(*to).await,
         };
-        match result {
-            Ok(()) => tracing::info!(?change, "the Raft membership was changed"),
-            Err(error) => {
-                tracing::warn!(?change, %error, "cannot change the Raft membership; retrying")
-            }
+        if problems.task("membership", "change the Raft membership").report(result).is_some() {
+            tracing::info!(?change, "the Raft membership was changed");
         }
     }
 

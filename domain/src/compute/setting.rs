@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     name::Name,
     reconcile::Effect,
     rejected::{Rejected, Violation},
+    released,
     resource::{Facts, ResourceCommand},
     table::{Resource, RowId, identify},
 };
@@ -77,7 +78,7 @@ settings! {
     MigrationsQueuedMax = "migrations-queued-max", 1 ..= 100_000, 1_000, "How many migrations may wait for a worker. Further ones are refused.";
     MigrationDeadlineMs = "migration-deadline-ms", 1_000 ..= 86_400_000, 600_000, "How long a migration may wait for a worker, and then how long it may run before it is undone. Each GiB of memory and disks adds migration-deadline-ms-per-gib.";
     MigrationDeadlineMsPerGib = "migration-deadline-ms-per-gib", 0 ..= 3_600_000, 60_000, "What each GiB of a VM's memory and disks adds to its migration's deadline.";
-    FailoverByGuard = "failover-by-guard", 0 ..= 1, 1, "Whether an expired lease proves that the guests of a host have ended, if the host has a guard without a watchdog: 1 for yes; 0 to wait for a fencing agent, a person or a reboot of the host.";
+    FailoverByGuard = "failover-by-guard", 0 ..= 1, 0, "Whether an expired lease proves that the guests of a host have ended, if the host has a guard without a watchdog: 0 to wait for a fencing agent, a person or a reboot of the host; 1 for yes, although a VM then runs twice if guard and node hang.";
     FailoverByWatchdog = "failover-by-watchdog", 0 ..= 1, 1, "The same for hosts whose guard has a watchdog, which resets the host if the guard hangs.";
     FencingAfterMs = "fencing-after-ms", 3_000 ..= 120_000, 5_000, "How long a host may be unreachable before its fencing agent powers it off, if it has an agent and VMs that would fail over.";
     FailoversParallel = "failovers-parallel", 1 ..= 1_000, 10, "How many VMs of lost hosts may be failing over at once.";
@@ -156,7 +157,16 @@ impl State {
     /// The value of a setting.
     #[must_use]
     pub fn setting(&self, key: Key) -> u64 {
-        self.settings.get(&key).map_or(key.definition().default, |setting| setting.value)
+        self.settings.get(&key).map_or_else(|| self.default_setting(key), |setting| setting.value)
+    }
+
+    /// The value of a setting that no admin has changed.
+    #[must_use]
+    pub const fn default_setting(&self, key: Key) -> u64 {
+        if !self.has(Feature::WatchdogsRequired) {
+            return released::protocol8::default_setting(key);
+        }
+        key.definition().default
     }
 }
 

@@ -216,6 +216,12 @@ features! {
         /// A volume can be renamed.
         VolumeRenames,
     }
+    9 => {
+        /// A node's problem can be that of a host or a VM.
+        HostAndVmProblems,
+        /// By default, a guard without a watchdog proves nothing.
+        WatchdogsRequired,
+    }
 }
 
 impl State {

@@ -1,4 +1,4 @@
-//! Converts the rows when the protocol is raised to 6, 7 or 8.
+//! Converts the rows when the protocol is raised to 6 or later.
 
 use super::{Feature, protocol5, protocol6, wording::reword_alert_rules};
 use crate::{Draft, alert, cost, reconcile::Effect, reference, territory};
@@ -53,6 +53,9 @@ pub(crate) fn convert_rows(draft: &mut Draft, old_protocol: u32) {
     if new_protocols.contains(&8) {
         reword_alert_rules(draft, Feature::PlainWords);
         alert::add_default_rules(draft, 8);
+    }
+    if new_protocols.contains(&9) {
+        alert::add_default_rules(draft, 9);
     }
 
     if new_protocols.contains(&6) {

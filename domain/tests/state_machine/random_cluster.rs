@@ -11,7 +11,7 @@ use novacron_domain::{
     Applier, State,
     cluster::{ClusterCommand, PROTOCOL_OLDEST, PROTOCOL_PREVIOUS},
     envelope::{Command, Envelope},
-    host::{Evidence, Fencing, Grant, HostCommand, Schedule, Status as HostStatus},
+    host::{Evidence, Grant, HostCommand, Schedule, Status as HostStatus},
     id::{Digest, HostId, PoolId},
     instance::{
         Action, EndReason, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint,
@@ -26,7 +26,7 @@ use novacron_domain::{
     vm::{Desired, Failover, RunPolicy, SpecPatch, Vm, VmCommand, awaits_failover},
 };
 
-use crate::world::{FIRST_WALL_MS, World, grant, id, name, spec};
+use crate::world::{FIRST_WALL_MS, World, default_fencing, grant, id, name, spec};
 
 #[path = "random_cluster/costs.rs"]
 mod costs;
@@ -438,9 +438,10 @@ impl RandomCluster {
         let (host, boot, fence) = (row.id, row.boot().unwrap_or_default(), row.fence);
         let ready = row.status == HostStatus::Ready;
         let (label, command) = match self.rng.below(12) {
-            0 | 1 if ready => {
-                ("fencing", HostCommand::Fencing { host, fence, fencing: Fencing::Guard })
-            }
+            0 | 1 if ready => (
+                "fencing",
+                HostCommand::Fencing { host, fence, fencing: default_fencing(self.state()) },
+            ),
             2..=4 if ready => {
                 let pools = if self.rng.one_in(8) { BTreeMap::new() } else { self.pools() };
                 ("pools", HostCommand::Pools { host, fence, pools })

@@ -29,7 +29,7 @@ use novacron_domain::{
     vm::{Failover, RunPolicy, SpecPatch, VmCommand, why_unknown},
 };
 
-use crate::world::{World, grant, id, name, spec};
+use crate::world::{World, default_fencing, grant, id, name, spec};
 
 #[test]
 fn transcripts() {
@@ -178,10 +178,14 @@ impl Interpreter {
                 return reply_text(self.world.apply_as_node(command));
             }
             // The host reports how its guests are ended when its lease expires.
-            [kind @ ("guard" | "watchdog"), host] => {
+            [kind @ ("guard" | "bare-guard" | "watchdog"), host] => {
                 let host = self.world.state.host_named(&name(host)).unwrap();
                 let (host, fence) = (host.id, host.fence);
-                let fencing = if *kind == "guard" { Fencing::Guard } else { Fencing::Watchdog };
+                let fencing = match *kind {
+                    "guard" => default_fencing(&self.world.state),
+                    "bare-guard" => Fencing::Guard,
+                    _ => Fencing::Watchdog,
+                };
                 let command = HostCommand::Fencing { host, fence, fencing };
                 return reply_text(self.world.apply_as_node(Command::Host(command)));
             }

@@ -14,7 +14,7 @@ use novacron_domain::{
     credential::CredentialCommand,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
-    host::{Capacity, Grant, Host, HostCommand, Kind, Zone},
+    host::{Capacity, Fencing, Grant, Host, HostCommand, Kind, Zone},
     id::{Digest, RequestId},
     image::{File, FileKind, ImageCommand},
     invariant,
@@ -382,4 +382,9 @@ pub fn apply_as(
     let (wall_ms, request, trace) = (FIRST_WALL_MS + at_ms, None, None);
     applier
         .apply(index, Envelope { at_ms, wall_ms, principal, request, origin: None, trace, command })
+}
+
+/// What a host reports that was set up by the release of the state's protocol. It is enough for a failover.
+pub fn default_fencing(state: &State) -> Fencing {
+    if state.protocol_version < 9 { Fencing::Guard } else { Fencing::Watchdog }
 }

@@ -2,13 +2,18 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
 use domain::id::VmId;
+use drivers::Retry;
 use parking_lot::Mutex;
 
-use crate::host::{CallContext, Host, LibvirtHost};
+use crate::{
+    host::{CallContext, Host, LibvirtHost},
+    problems::Step,
+};
 
 /// When to recheck a VM, soonest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,6 +33,13 @@ const RECHECK_DELAY: Duration = Duration::from_secs(15);
 const HOLD: Duration = Duration::from_secs(60);
 /// Most VMs that are processed at once. Merging takes disk bandwidth from guests.
 const CONCURRENCY_MAX: usize = 4;
+/// A merge that is begun this often is a problem. A snapshot or a migration can cancel it once or twice.
+const MERGE_STARTS_MAX: u32 = 5;
+
+/// The step that merges and removes a VM's layers.
+pub(crate) fn merging(vm: VmId) -> Step {
+    Step::of_vm(vm, "merge the layers of the VM's disks")
+}
 
 /// VMs that may have background work, and when it is due.
 #[derive(Debug, Default)]
@@ -37,6 +49,8 @@ pub(crate) struct BackgroundTasks {
     held_guests: Mutex<BTreeSet<VmId>>,
     /// VMs whose layers must not be merged, and until when.
     merge_holds: Mutex<BTreeMap<VmId, Instant>>,
+    /// The layer whose merge each VM has begun last, and how often.
+    merge_starts: Mutex<BTreeMap<VmId, (PathBuf, u32)>>,
 }
 
 impl BackgroundTasks {
@@ -54,6 +68,25 @@ impl BackgroundTasks {
 
     pub(crate) fn is_on_hold(&self, vm: VmId, now: Instant) -> bool {
         self.merge_holds.lock().get(&vm).is_some_and(|until| *until > now)
+    }
+
+    /// Records that a layer's merge has begun. libvirt reports a job that fails later only by no longer listing it, so
+    /// the failure shows as another start of the same merge.
+    pub(crate) fn record_merge_start(&self, vm: VmId, layer: &Path) {
+        let mut starts = self.merge_starts.lock();
+        let earlier =
+            starts.get(&vm).filter(|(last, _)| last == layer).map_or(0, |(_, count)| *count);
+        starts.insert(vm, (layer.to_owned(), earlier.saturating_add(1)));
+
+        if earlier + 1 < MERGE_STARTS_MAX {
+            return merging(vm).succeeded();
+        }
+        let error = format!(
+            "the merge of {} begins again and again; it fails (see libvirt's log of the guest, and the free space), or \
+             snapshots cancel it before it ends (take them less often)",
+            layer.file_name().unwrap_or_default().display()
+        );
+        merging(vm).failed(&error, Retry::Never);
     }
 
     /// Returns up to `CONCURRENCY_MAX` VMs that are due, the longest overdue first.
@@ -140,14 +173,28 @@ impl LibvirtHost {
         let kind = self.change_in(disks.filter_map(|disk| self.host.pools.name_of(&disk.first)));
         let call = self
             .call(kind, Some(instance_lock), move |inner: &CallContext| inner.clean_up_layers(vm));
-        let next = match tokio::time::timeout(TIMEOUT, call).await {
-            Ok(Ok(next)) => next,
-            Ok(Err(error)) => {
-                tracing::info!(%vm, %error, "cannot merge the VM's disk layers yet");
-                Recheck::Later
-            }
-            Err(_) => Recheck::Later,
+
+        // A call that hangs keeps the instance's lock, so there is no further attempt until it returns.
+        let ending = Step::of_vm(vm, "finish a step of a merge");
+        let Ok(result) = tokio::time::timeout(TIMEOUT, call).await else {
+            ending.failed(
+                &format!("QEMU or the disk has not responded for {TIMEOUT:?}"),
+                Retry::Never,
+            );
+            return self.host.background.reschedule(vm, checked_at, Recheck::Later);
         };
+        ending.succeeded();
+
+        // Another result proves nothing yet: the job that it has begun may fail.
+        let next = result.unwrap_or_else(|error| {
+            merging(vm).failed(&error, Retry::Soon);
+            Recheck::Later
+        });
+
+        if next == Recheck::Never {
+            self.host.background.merge_starts.lock().remove(&vm);
+            merging(vm).succeeded();
+        }
         self.host.background.reschedule(vm, checked_at, next);
     }
 }
@@ -164,6 +211,19 @@ mod tests {
         assert!(tasks.is_on_hold(held, before + HOLD / 2));
         assert!(!tasks.is_on_hold(other, before));
         assert!(!tasks.is_on_hold(held, Instant::now() + HOLD));
+    }
+
+    #[test]
+    fn merge_that_keeps_starting_over_is_a_problem_until_another_begins() {
+        let (tasks, vm) = (BackgroundTasks::default(), VmId::from_u128(77));
+        for _ in 0..MERGE_STARTS_MAX {
+            assert_eq!(merging(vm).problem(), None);
+            tasks.record_merge_start(vm, Path::new("/vm/root.4.qcow2"));
+        }
+        assert!(merging(vm).problem().unwrap().starts_with("the merge of root.4.qcow2 begins"));
+
+        tasks.record_merge_start(vm, Path::new("/vm/root.9.qcow2"));
+        assert_eq!(merging(vm).problem(), None);
     }
 
     #[test]

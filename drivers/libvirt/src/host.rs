@@ -50,6 +50,7 @@ use crate::{
     },
     migration::MigrationJob,
     network::{bridges, taps::NetProcess},
+    problems::{self, Step},
     progress::OpenCalls,
     record::{IdleRecords, Records},
     store::pools::Pools,
@@ -184,12 +185,16 @@ impl Driver for LibvirtHost {
     }
 
     async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        let (mut all, leftover) = self.run_read_only(CallContext::observe_all).await?;
-        for vm in leftover {
-            // End the leftover QEMU in the background.
+        let (mut all, needy) = self.run_read_only(CallContext::observe_all).await?;
+        for vm in needy {
             let host = self.clone();
-            tokio::spawn(async move { host.with_lock(vm, move |ctx| ctx.observation(vm)).await });
+            tokio::spawn(async move {
+                let inspected = host.with_lock(vm, move |ctx| ctx.observation(vm)).await;
+                Step::of_vm(vm, "end or wake the VM's QEMU").report(inspected);
+            });
         }
+        all.problems = problems::lasting();
+
         let instances = std::mem::take(&mut all.instances)
             .into_iter()
             .map(|observation| self.with_halt_reason(observation));
@@ -291,6 +296,10 @@ impl Driver for LibvirtHost {
         };
         let query_lock = self.host.query_locks.try_take(vm).ok_or_else(pending)?;
         self.call(CallKind::Query, Some(query_lock), move |ctx| ctx.usage(vm)).await
+    }
+
+    async fn layers(&self, vm: VmId) -> Result<u32, DriverError> {
+        self.with_lock(vm, move |ctx| ctx.count_layers(vm)).await
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {

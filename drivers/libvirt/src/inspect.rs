@@ -7,7 +7,7 @@ use domain::{
     id::VmId,
     instance::{EndReason, ObservedState},
 };
-use drivers::{DriverError, ErrorKind};
+use drivers::{DriverError, ErrorKind, Retry};
 use virt::{domain::Domain, error::ErrorNumber};
 
 use crate::{
@@ -18,6 +18,7 @@ use crate::{
         error::is_no_domain,
         observe::{self, DomainState},
     },
+    problems::Step,
     record::{HoldReason, Record},
 };
 
@@ -28,7 +29,8 @@ fn still_running_error() -> DriverError {
 
 impl CallContext {
     /// Observes an instance, and ends a leftover QEMU: one whose guest has crashed, whose start was interrupted, or that
-    /// was started only to send a stopped instance's disks. Runs under the instance's lock.
+    /// was started only to send a stopped instance's disks. Wakes a guest that has gone to sleep. Runs under the
+    /// instance's lock.
     pub(crate) fn inspect(
         &self,
         id: VmId,
@@ -57,11 +59,18 @@ impl CallContext {
         ) && let Err(error) = self.live_disks().resume_held_guest(id, record)
             && let Err(error) = self.end_after_internal_error(id, record, error)
         {
-            tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");
+            Step::of_vm(id, "resume the guest after a change of its disks")
+                .failed(&error, Retry::Soon);
         }
         let domain = self.libvirt().find_domain(id)?;
         let state = self.domain_state(id, domain.as_ref(), record)?;
         self.record_state(id, record, &state)?;
+
+        if let Some(domain) = domain.as_ref().filter(|_| state.is_asleep) {
+            tracing::info!(vm = %id, "the guest has suspended itself; waking it");
+            domain.pm_wakeup(0).map_err(|error| self.libvirt().failed(&error))?;
+        }
+
         if let Some(domain) = domain.filter(|_| state.has_leftover_qemu) {
             if state.is_unfinished_start(record) {
                 // The node starts the guest again, with its newest spec and the guard's permission.

@@ -24,6 +24,7 @@ use crate::{
     host::{CallContext, LibvirtHost},
     libvirt::{error::is_no_domain, live},
     network::nics,
+    problems,
     record::{HoldReason, Record},
     store::clients::{Opened, has_ledger},
 };
@@ -222,6 +223,7 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let (id, nics) = (launch.vm, live::nics(domain)?);
         let before = record.clone();
+        problems::forget(id);
         let storage = live::storage(domain)?;
         let has_taps = nics.iter().any(|nic| nic.attachment.is_connected_by_driver());
         record.begin_boot(
@@ -422,6 +424,7 @@ impl CallContext {
         self.remove_files(id)?;
 
         let had_network = record.network.is_some();
+        problems::forget(id);
         record.release(is_retained);
         self.records.write(id, &record)?;
         if had_network {

@@ -1,5 +1,6 @@
 //! Access to libvirt: connections, events, errors, jobs, and the state that it reports.
 
+pub(crate) mod apparmor;
 pub(crate) mod block_graph;
 pub(crate) mod block_job;
 pub(crate) mod connections;

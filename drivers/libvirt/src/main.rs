@@ -15,10 +15,12 @@ mod host_shutdown;
 mod inspect;
 mod instance;
 mod instance_locks;
+mod kernel_limits;
 mod libvirt;
 mod migration;
 mod network;
 mod overview;
+mod problems;
 mod progress;
 mod rate_limits;
 mod reconfigure;
@@ -36,6 +38,8 @@ use host::LibvirtHost;
 use libvirt::event;
 use store::pools;
 
+const SYSTEM_LIBVIRT: &str = "qemu:///system";
+
 /// Runs instances on one host through libvirt, for a NovaCron node on the same machine.
 #[derive(Parser)]
 #[command(version)]
@@ -48,7 +52,7 @@ struct Options {
     #[arg(long, value_name = "DIRECTORY")]
     state: PathBuf,
     /// The libvirt connection.
-    #[arg(long, value_name = "URI", default_value = "qemu:///system")]
+    #[arg(long, value_name = "URI", default_value = SYSTEM_LIBVIRT)]
     uri: String,
     /// The accelerator: `kvm`, or `qemu` for emulation. It is not detected, because KVM can be unusable
     /// even if /dev/kvm opens.
@@ -116,6 +120,10 @@ fn run(options: Options) -> Result<()> {
             options.state.display()
         )
     })?;
+    // Any other libvirt is a user's own, or is on another machine.
+    if options.uri == SYSTEM_LIBVIRT {
+        kernel_limits::raise();
+    }
     event::start_event_loop()?;
     let host = Arc::new(LibvirtHost::open(&options)?);
     host.listen()?;

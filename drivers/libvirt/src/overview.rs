@@ -27,7 +27,7 @@ impl CallContext {
         Ok(to_observation(id, &record, &state))
     }
 
-    /// Observes every instance that has a domain or files, and lists those whose leftover QEMU must be ended. An error
+    /// Observes every instance that has a domain or files, and lists those whose QEMU must be ended or woken. An error
     /// affects only its own instance. Never waits for an instance's lock or for QEMU.
     pub(crate) fn observe_all(&self) -> Result<(HostObservation, Vec<VmId>), DriverError> {
         self.listen()?;
@@ -36,9 +36,9 @@ impl CallContext {
         let mut domains = self.domains()?;
         domains.retain(|id, domain| self.is_managed(*id, domain));
         ids.extend(domains.keys().copied());
-        let (mut all, mut leftover) = (HostObservation::default(), Vec::new());
+        let (mut all, mut needy) = (HostObservation::default(), Vec::new());
         for id in &ids {
-            match self.observe_nonblocking(*id, domains.get(id), &mut leftover) {
+            match self.observe_nonblocking(*id, domains.get(id), &mut needy) {
                 Ok(state)
                     if state.observed != ObservedState::Absent
                         || self.files().directory(*id).exists() =>
@@ -50,14 +50,14 @@ impl CallContext {
             }
         }
         self.delete_idle_records(&ids);
-        Ok((all, leftover))
+        Ok((all, needy))
     }
 
     fn observe_nonblocking(
         &self,
         id: VmId,
         domain: Option<&Domain>,
-        leftover: &mut Vec<VmId>,
+        needy: &mut Vec<VmId>,
     ) -> Result<Observation, DriverError> {
         if let Some(departure) = self.departure(id) {
             return Ok(departure);
@@ -76,8 +76,8 @@ impl CallContext {
         let state = self.domain_state(id, domain.or(found.as_ref()), &record)?;
         if instance_lock.is_some() {
             self.record_state(id, &mut record, &state)?;
-            if state.has_leftover_qemu {
-                leftover.push(id);
+            if state.has_leftover_qemu || state.is_asleep {
+                needy.push(id);
             }
         }
         self.check_process_ended(&state, &record)?;

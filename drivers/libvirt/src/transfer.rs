@@ -307,9 +307,13 @@ impl Disks<'_> {
             let is_shared = |layer| is_shared_with_clone(&disk.file(layer));
             let kept = disk.kept_layers(&launch.disks.kept_layers);
             let message = if stack.cleanup_steps(&kept, is_shared).len() >= UNMERGED_MAX {
-                "the VM's layers must be merged first, which waits while a backup reads them"
+                let cause = crate::background::merging(launch.vm).problem().map_or_else(
+                    || "waits while a backup reads them or the guest is paused".to_owned(),
+                    |error| format!("fails: {error}"),
+                );
+                format!("the VM's layers must be merged first, which {cause}")
             } else if stack.chain(stack.top().unwrap_or_default()).count() >= CHAIN_MAX {
-                "the VM's disks have too many layers; delete snapshots"
+                "the VM's disks have too many layers; delete snapshots".to_owned()
             } else {
                 continue;
             };

@@ -151,7 +151,12 @@ impl Driver for RemoteDriver {
         let unseen = |unseen: pb::Unseen| {
             Ok((parse_vm(&unseen.vm)?, DriverError::new(parse_kind(&unseen.kind), unseen.message)))
         };
+        let problem = |problem: pb::Problem| {
+            let vm = (!problem.vm.is_empty()).then(|| parse_vm(&problem.vm)).transpose()?;
+            Ok(crate::DriverProblem { vm, activity: problem.activity, error: problem.error })
+        };
         Ok(HostObservation {
+            problems: seen.problems.into_iter().map(problem).collect::<Result<_, DriverError>>()?,
             instances: seen.bodies.iter().map(read_observation).collect::<Result<_, _>>()?,
             errors: seen.unseen.into_iter().map(unseen).collect::<Result<_, DriverError>>()?,
         })
@@ -301,6 +306,10 @@ impl Driver for RemoteDriver {
                 .collect(),
         };
         call!(self.set_rate_limits(request)).map(drop)
+    }
+
+    async fn layers(&self, vm: VmId) -> Result<u32, DriverError> {
+        Ok(call!(self.count_layers(pb::ObserveRequest { vm: vm.to_string() }))?.layers)
     }
 
     async fn mark_cleaned(&self, address: &str) -> Result<(), DriverError> {

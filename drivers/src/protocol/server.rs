@@ -75,7 +75,18 @@ impl Service for DriverService {
             pb::Unseen { vm: vm.to_string(), kind, message: error.message }
         });
         let bodies = seen.instances.iter().map(write_observation).collect();
-        Ok(Response::new(pb::Observations { bodies, unseen: unseen.collect() }))
+        let problems = seen.problems.into_iter().map(|problem| pb::Problem {
+            vm: problem.vm.map(|vm| vm.to_string()).unwrap_or_default(),
+            activity: problem.activity,
+            error: problem.error,
+        });
+        let (unseen, problems) = (unseen.collect(), problems.collect());
+        Ok(Response::new(pb::Observations { bodies, unseen, problems }))
+    }
+
+    async fn count_layers(&self, request: Request<pb::ObserveRequest>) -> Reply<pb::LayerCount> {
+        let layers = self.0.layers(parse_vm(&request.get_ref().vm)?).await?;
+        Ok(Response::new(pb::LayerCount { layers }))
     }
 
     async fn prepare(&self, request: Request<pb::Order>) -> Reply<pb::Done> {

@@ -116,7 +116,8 @@ impl Guard for Simulator {
             Some(_) | None => GuardLease { lease, expires_at },
         };
         state.set_guard_lease(guard_lease);
-        Ok(FencingLevel::Guard)
+        // It cannot hang while its guests run, since they are in the same process.
+        Ok(FencingLevel::Watchdog)
     }
 
     async fn kill_all(&self) -> Result<(), DriverError> {

@@ -113,7 +113,8 @@ pub enum Fencing {
     /// No fencing.
     #[default]
     None,
-    /// Each real host has a guard, a process that kills its guests when the host's lease expires.
+    /// Each real host has a guard, a process that kills its guests when the host's lease expires. It has no
+    /// watchdog, so the cluster is set to trust it without one.
     Guards,
     /// Guards, each with a watchdog that cuts its host's power.
     Watchdogs,

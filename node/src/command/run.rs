@@ -61,7 +61,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     let mut tasks = JoinSet::new();
     tasks.spawn(node_setup::register_credential(daemon.store.clone(), data));
     if let Some(tls) = tls {
-        tasks.spawn(tls.maintain(daemon.store.clone()));
+        tasks.spawn(tls.maintain(daemon.store.clone(), daemon.problems.clone()));
     } else if file == Path::new(location::SYSTEM) {
         // A node with another file leaves the port alone: it may belong to the machine's own node.
         tasks.spawn(close_migration_port());

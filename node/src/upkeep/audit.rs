@@ -9,7 +9,7 @@ use domain::{
 };
 use raft_store::audit::Trail;
 
-use super::{LastFailure, Upkeep, next_second};
+use super::{Upkeep, failure, next_second};
 use crate::clock::wall_ms;
 
 async fn with_trail<T: Send + 'static>(
@@ -21,12 +21,11 @@ async fn with_trail<T: Send + 'static>(
 }
 
 pub(super) async fn run(node: Arc<Upkeep>) {
-    let [mut writing, mut reporting]: [LastFailure; 2] = Default::default();
     let mut is_checked = false;
     for second in 1..=u64::MAX {
         next_second().await;
-        writing.report("write the audit trail", write(&node, second).await);
-        reporting.report("report the audit trail's head", report(&node, &mut is_checked).await);
+        failure::report("write the audit trail", write(&node, second).await);
+        failure::report("report the audit trail's head", report(&node, &mut is_checked).await);
     }
 }
 
@@ -78,7 +77,6 @@ struct Search {
 /// Fetches the records of the entries that this node has skipped, and the accesses of the peers that it copies.
 pub(super) async fn fill_gaps(node: Arc<Upkeep>) {
     const DELAY_TURNS_MAX: u64 = 60;
-    let mut failure = LastFailure::default();
     let mut searches = BTreeMap::<Chain, Search>::new();
     for turn in 0..=u64::MAX {
         next_second().await;
@@ -98,7 +96,7 @@ pub(super) async fn fill_gaps(node: Arc<Upkeep>) {
                 Ok(false) | Err(_) => (search.delay_turns * 2).clamp(1, DELAY_TURNS_MAX),
             };
             search.next_turn = turn + search.delay_turns;
-            failure.report("complete the audit trail", has_more.map(drop));
+            failure::report("complete the audit trail", has_more.map(drop));
         }
     }
 }

@@ -12,7 +12,7 @@ use domain::{
 };
 use raft_store::Store;
 
-use super::{LastFailure, next_second};
+use super::{failure, next_second};
 
 /// The most records in one request.
 const BATCH_MAX: usize = 1_000;
@@ -20,8 +20,7 @@ const SYSLOG_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 
 pub(super) async fn run(store: Store, receiver: AlertReceiver) {
-    let (mut failure, mut delay, mut sent) =
-        (LastFailure::default(), Duration::ZERO, BTreeMap::new());
+    let (mut delay, mut sent) = (Duration::ZERO, BTreeMap::new());
     let task = format!("send the audit trail to {}", receiver.name);
     loop {
         next_second().await;
@@ -35,7 +34,7 @@ pub(super) async fn run(store: Store, receiver: AlertReceiver) {
         } else {
             (delay * 2 + Duration::from_secs(1)).min(RETRY_DELAY_MAX)
         };
-        failure.report(&task, result);
+        failure::report(&task, result);
         tokio::time::sleep(delay.mul_f32(fastrand::f32())).await;
     }
 }

@@ -12,7 +12,7 @@ use domain::{
 use drivers::pool::Location;
 
 use super::{
-    Upkeep, next_second,
+    Upkeep, failure, next_second,
     program::{Attempt, Progress},
 };
 use crate::{config::Config, doctor};
@@ -29,9 +29,7 @@ pub(super) async fn run(node: Arc<Upkeep>) {
 
 async fn maintain(node: &Upkeep) {
     loop {
-        if let Err(error) = follow_maintenance(node).await {
-            tracing::debug!(%error, "cannot take a step of the maintenance; retrying");
-        }
+        failure::report("take a step of the maintenance", follow_maintenance(node).await);
         next_second().await;
     }
 }

@@ -11,25 +11,24 @@ use domain::{
 };
 use raft_store::identity::{CertAuthority, cluster_name};
 
-use super::{LastFailure, Upkeep, next_second};
+use super::{Upkeep, failure, next_second};
 use crate::{clock::wall_ms, sealing::Sealer};
 
 pub(super) async fn run(node: Arc<Upkeep>) {
     /// Check often: a wrong clock may be corrected at any time.
     const RENEWAL_S: u64 = 60;
     const RELOAD_S: u64 = 5;
-    let [mut renewal, mut reload, mut rotation]: [LastFailure; 3] = Default::default();
     for second in 0..=u64::MAX {
         if second.is_multiple_of(RENEWAL_S) {
-            renewal.report("renew the node's certificate", renew(&node));
+            failure::report("renew the node's certificate", renew(&node));
         }
         if second.is_multiple_of(RELOAD_S) {
-            reload.report("load api.certificate", node.certificates.reload());
+            failure::report("load api.certificate", node.certificates.reload());
         }
         if node.files.authority.keys().next.is_some()
             || node.store.view().state.rotation().is_some()
         {
-            rotation.report("follow the rotation of the CA", follow(&node).await);
+            failure::report("follow the rotation of the CA", follow(&node).await);
         }
         next_second().await;
     }

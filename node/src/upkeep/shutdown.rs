@@ -7,10 +7,11 @@ use domain::{
     id::OperationId,
     shutdown::{KILL_MS, Shutdown, Step},
 };
+use drivers::Retry;
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Upkeep, failure, next_second};
+use super::{Upkeep, next_second};
 use crate::{clock::wall_ms, power_off};
 
 /// The time in which all nodes learn that the guests have ended, before the quorum goes.
@@ -33,17 +34,17 @@ pub(super) async fn follow(node: &Upkeep) {
             tracing::info!("the cluster is shut down; powering the machine off");
         }
         let result = power_off::run(program, Some(&node.directory), is_wanted).await;
-        let error = result.err().map(|error| error.to_string());
-        if let Some(error) = &error {
+        let step = node.problems.task("machine", "power the machine off");
+        if let Err(error) = result {
             tracing::error!(%error, "cannot power the machine off");
+            step.record_failure(&error.to_string(), Retry::Never);
         }
 
         // Each request runs the program once. A failure is shown for as long as the request stands.
         while is_wanted() {
-            failure::record("power the machine off", error.as_deref());
             next_second().await;
         }
-        failure::record("power the machine off", None);
+        step.succeeded();
     }
 }
 

@@ -10,7 +10,7 @@ pub fn setting(state: &State, definition: &Definition) -> v1::Setting {
     v1::Setting {
         name: definition.name.to_owned(),
         value: state.setting(definition.key),
-        default_value: definition.default,
+        default_value: state.default_setting(definition.key),
         min: definition.min,
         max: definition.max,
         meaning: definition.meaning.to_owned(),

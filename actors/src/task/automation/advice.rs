@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use drivers::Retry;
 use planner::improve::{STEPS, improve};
 use tokio::time::Instant;
 
@@ -44,11 +45,9 @@ impl PeriodicTask for Advice {
         });
         let planned = planned.await;
         self.retry_at = Some(Instant::now() + with_jitter(RETRY_DELAY * 3 / 2));
-        let commands = match planned {
-            Ok(commands) => commands,
-            Err(error) => {
-                return tracing::error!(%error, "cannot compute the advice; retrying later");
-            }
+        let step = context.problems.task(Self::NAME, "compute the advice");
+        let Some(commands) = step.report_with(Retry::After(2 * RETRY_DELAY), planned) else {
+            return;
         };
         for command in commands {
             if !context.propose_advice(command).await {

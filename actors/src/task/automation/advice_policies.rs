@@ -39,12 +39,9 @@ impl PeriodicTask for AdvicePolicies {
             return;
         }
         let now_ms = state.last_wall_ms;
-        let ids = match tokio::task::spawn_blocking(move || state.due_advice(now_ms)).await {
-            Ok(ids) => ids,
-            Err(error) => {
-                return tracing::error!(%error, "cannot evaluate the policies for advice; retrying");
-            }
-        };
+        let due = tokio::task::spawn_blocking(move || state.due_advice(now_ms)).await;
+        let step = context.problems.task(Self::NAME, "evaluate the policies for advice");
+        let Some(ids) = step.report(due) else { return };
         let attempt = (now_ms / RETRY_MS, ids.clone());
         if !ids.is_empty()
             && attempt != self.last

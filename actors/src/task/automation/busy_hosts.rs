@@ -48,9 +48,8 @@ impl PeriodicTask for BusyHosts {
         // The state may have changed while the nodes responded.
         let state = context.store.view().state.clone();
         for command in self.commands(&state, rebalance(&state, &loads)) {
-            if let Err(error) = context.store.propose_as_node(command).await {
-                tracing::warn!(%error, "cannot relieve a busy host; retrying in a minute");
-            }
+            let result = context.store.propose_as_node(command).await;
+            context.problems.task(Self::NAME, "relieve a busy host").report_proposal(result);
         }
     }
 }

@@ -8,6 +8,7 @@ use domain::{
     id::{HostId, InstanceId, VmId},
     instance::Phase,
 };
+use drivers::Retry;
 use futures_util::future::join_all;
 
 use crate::{
@@ -77,10 +78,10 @@ impl PeriodicTask for CloudUsage {
         let mut reads = Vec::new();
         for (zone, batch) in zones.iter().zip(batches) {
             reads.push(async move {
-                import(context, zone, batch, now_s).await.unwrap_or_else(|error| {
-                    tracing::warn!(host = %zone.name, %error, "cannot read the CPU usage of rented VMs; retrying later");
-                    Vec::new()
-                })
+                let imported = import(context, zone, batch, now_s).await;
+                let step = context.problems.host(zone, "read the CPU usage of rented VMs");
+                let retry = Retry::After(Duration::from_secs(STEP_S));
+                step.report_with(retry, imported).unwrap_or_default()
             });
         }
         let read = join_all(reads).await.concat();

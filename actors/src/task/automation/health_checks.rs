@@ -19,6 +19,7 @@ use crate::{
     gate::TunnelledGuest,
     host::host_guard::host_if_leased,
     periodic::PeriodicTask,
+    problems::Problems,
     task_set::TaskSet,
 };
 
@@ -42,19 +43,14 @@ type Streaks = BTreeMap<(InstanceId, u32), Streak>;
 #[derive(Clone, Copy, Debug, Default)]
 struct Streak {
     failures: u32,
-    /// The checks in a row that could not run.
-    errors: u32,
 }
 
 impl Streak {
     /// Records a result, or `None` for a check that could not run. Returns the result that the node should report.
     fn record(&mut self, result: Option<CheckResult>) -> Option<CheckResult> {
-        *self = match result {
-            Some(CheckResult::Passed) => Streak::default(),
-            Some(CheckResult::Failed(_)) => {
-                Streak { failures: self.failures.saturating_add(1), errors: 0 }
-            }
-            None => Streak { failures: 0, errors: self.errors.saturating_add(1) },
+        self.failures = match result {
+            Some(CheckResult::Failed(_)) => self.failures.saturating_add(1),
+            Some(CheckResult::Passed) | None => 0,
         };
         result.filter(|_| !(1..FAILURES_MAX).contains(&self.failures))
     }
@@ -74,7 +70,10 @@ impl PeriodicTask for HealthChecks {
         for host in context.driven_hosts() {
             if !host.is_suspended() && host_if_leased(&context.store, &state, &host).is_some() {
                 let streaks = streaks.remove(&host.id).unwrap_or_default();
-                self.rounds.spawn(host.id, round(context.store.clone(), host, streaks));
+                self.rounds.spawn(
+                    host.id,
+                    round(context.store.clone(), context.problems.clone(), host, streaks),
+                );
             }
         }
     }
@@ -89,7 +88,12 @@ fn checks_on(state: &State, host: HostId) -> Vec<(Arc<Instance>, HealthCheck)> {
 }
 
 /// Checks each member on a host once.
-async fn round(store: Store, host: Arc<LocalHost>, previous: Streaks) -> Streaks {
+async fn round(
+    store: Store,
+    problems: Arc<Problems>,
+    host: Arc<LocalHost>,
+    previous: Streaks,
+) -> Streaks {
     let before = store.view().state.clone();
     let checks = checks_on(&before, host.id).into_iter();
     let checks: Vec<_> =
@@ -105,12 +109,8 @@ async fn round(store: Store, host: Arc<LocalHost>, previous: Streaks) -> Streaks
         }
         let key = (id, starts);
         let streak = streaks.entry(key).or_insert(previous.get(&key).copied().unwrap_or_default());
-        if let Err(error) = &result
-            && streak.errors == FAILURES_MAX
-        {
-            tracing::warn!(%vm, host = %host.name, %error, "cannot run the VM's health check; its health stays as it is");
-        }
-        let problem = match streak.record(result.ok()) {
+        let result = problems.vm(vm, "run the VM's health check").report(result);
+        let problem = match streak.record(result) {
             Some(CheckResult::Passed) => None,
             Some(CheckResult::Failed(problem)) => Some(limit::truncate(&problem)),
             None => continue,

@@ -6,10 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{
-    node::{Node, NodeProblem, NodeProblemKind},
-    rented_host,
-};
+use domain::{node::Node, rented_host};
 use plumbing::{Durability, Replacement};
 
 use crate::{
@@ -23,7 +20,8 @@ use crate::{
 /// The time until the device is checked again, or a failed update is repeated.
 const CHECK_AFTER: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(30);
-const ACTIVITY: &str = "update the line to rented hosts";
+const ACTIVITY: &str =
+    "update the line to rented hosts, which needs root, iproute2 and wireguard-tools";
 
 #[derive(Default)]
 pub(crate) struct Line {
@@ -69,22 +67,8 @@ impl PeriodicTask for Line {
         };
         let repeat_at = Instant::now() + with_jitter(CHECK_AFTER);
         self.last = Some(Attempt { line, has_succeeded: result.is_ok(), repeat_at });
-        record(context, result);
+        context.problems.task(Self::NAME, ACTIVITY).report(result);
     }
-}
-
-fn record(context: &NodeContext, result: Result<(), String>) {
-    let Err(why) = result else { return context.problems.record_success(ACTIVITY) };
-    tracing::warn!(why, "cannot update the line to rented hosts");
-
-    let problem = NodeProblem {
-        kind: NodeProblemKind::Task,
-        name: Line::NAME.to_owned(),
-        message: format!(
-            "cannot {ACTIVITY}, which needs root, iproute2 and wireguard-tools: {why}"
-        ),
-    };
-    context.problems.record_failure(ACTIVITY, problem);
 }
 
 async fn call(file: &Path, verb: &str, node: &Node) -> Result<(), String> {

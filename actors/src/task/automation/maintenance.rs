@@ -20,7 +20,7 @@ impl PeriodicTask for Maintenance {
     const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let view = store.view();
         if view.state.running_maintenance().is_none() {
             return;
@@ -39,9 +39,7 @@ impl PeriodicTask for Maintenance {
                 (Action::HandOver, Some(successor)) => store.transfer_leader(*successor).await,
                 (Action::HandOver, None) => Ok(()),
             };
-            if let Err(error) = result {
-                tracing::debug!(%error, "cannot take a step of the maintenance; retrying");
-            }
+            problems.task(Self::NAME, "take a step of the maintenance").report_proposal(result);
         }
     }
 }

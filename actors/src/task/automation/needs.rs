@@ -8,6 +8,7 @@ use domain::{
     id::{NodeId, VmId},
     limit,
 };
+use drivers::Retry;
 use futures_util::future::join_all;
 
 use crate::{
@@ -61,16 +62,13 @@ impl PeriodicTask for Needs {
         }
         let has_all_nodes = state.nodes.keys().all(|node| self.nodes.contains(node));
         let parts = std::mem::take(&mut self.parts);
-        match background::compute(Needs::NAME, move || changes(&state, parts, has_all_nodes)).await
-        {
-            Ok(changes) => {
-                for batch in changes.chunks(limit::BATCH_MAX) {
-                    context.propose_advice(AdviceCommand::ReportNeeds(batch.to_vec())).await;
-                }
-            }
-            Err(error) => {
-                tracing::error!(%error, "cannot compute the needs of VMs; retrying tomorrow")
-            }
+        let computed =
+            background::compute(Needs::NAME, move || changes(&state, parts, has_all_nodes));
+        let step = context.problems.task(Self::NAME, "compute the needs of VMs");
+        let changes = step.report_with(Retry::DAILY, computed.await).unwrap_or_default();
+
+        for batch in changes.chunks(limit::BATCH_MAX) {
+            context.propose_advice(AdviceCommand::ReportNeeds(batch.to_vec())).await;
         }
     }
 }

@@ -4,6 +4,7 @@
 use std::{collections::BTreeMap, ops::Range, sync::Arc, time::Duration};
 
 use domain::{State, advice::AdviceCommand, cost::Month, envelope::Command, id::NodeId, limit};
+use drivers::Retry;
 use raft_store::Store;
 
 use crate::{
@@ -11,6 +12,7 @@ use crate::{
     context::NodeContext,
     monitor::{Monitor, PeaksByVm, downsized_vms, report_shortages, summary_day},
     periodic::PeriodicTask,
+    problems::Problems,
     series::Step,
     task_set::TaskSet,
 };
@@ -36,7 +38,15 @@ impl PeriodicTask for Peaks {
         self.summary.finished().await;
         if day != self.day && self.summary.is_empty() {
             self.day = day;
-            self.summary.spawn((), summarize(context.store.clone(), context.monitor.clone(), day));
+            self.summary.spawn(
+                (),
+                summarize(
+                    context.store.clone(),
+                    context.monitor.clone(),
+                    context.problems.clone(),
+                    day,
+                ),
+            );
         }
         if step != self.step {
             self.step = step;
@@ -50,7 +60,7 @@ impl PeriodicTask for Peaks {
 
 /// Keeps the peaks before `day` for the leader, and proposes the CPU time that each project has used since this node's
 /// last report.
-async fn summarize(store: Store, monitor: Arc<Monitor>, day: u64) {
+async fn summarize(store: Store, monitor: Arc<Monitor>, problems: Arc<Problems>, day: u64) {
     let state = store.view().state.clone();
     let periods = unreported_days(&state, store.node(), day);
     let computed = background::compute(Peaks::NAME, move || {
@@ -68,17 +78,18 @@ async fn summarize(store: Store, monitor: Arc<Monitor>, day: u64) {
         monitor.set_peaks(day, all);
         Ok(reports)
     });
-    let reports = computed.await.flatten().unwrap_or_else(|error| {
-        tracing::warn!(%error, "cannot read the peaks of VMs from the usage history; retrying tomorrow");
-        Vec::new()
-    });
+    let step = problems.task(Peaks::NAME, "read the peaks of VMs from the usage history");
+    let reports = step.report_with(Retry::DAILY, computed.await.flatten()).unwrap_or_default();
+
     for (days, seconds) in reports {
         let seconds: Vec<_> = seconds.into_iter().filter(|(_, used)| *used > 0).collect();
         for batch in seconds.chunks(limit::BATCH_MAX) {
             let command =
                 AdviceCommand::ReportCpuUse { day: days.end - 1, seconds: batch.to_vec() };
-            if let Err(error) = store.propose_as_node(Command::Advice(command)).await {
-                return tracing::warn!(%error, "cannot report the CPU time of VMs; retrying tomorrow");
+            let result = store.propose_as_node(Command::Advice(command)).await;
+            let step = problems.task(Peaks::NAME, "report the CPU time of VMs");
+            if step.report_proposal(result).is_none() {
+                return;
             }
         }
     }

@@ -6,6 +6,7 @@ use std::{
 };
 
 use domain::{State, node::Node};
+use drivers::Retry;
 
 use crate::{
     context::NodeContext, jitter::with_jitter, periodic::PeriodicTask, program,
@@ -50,9 +51,8 @@ impl PeriodicTask for RentedHostUpgrade {
             b"",
             TIMEOUT,
         );
-        if let Err(why) = started.await {
-            tracing::warn!(why, "cannot start the upgrade");
-        }
+        let step = context.problems.task(Self::NAME, "start the upgrade of this rented host");
+        step.report_with(Retry::After(RETRY_AFTER), started.await);
     }
 }
 

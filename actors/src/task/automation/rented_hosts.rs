@@ -25,7 +25,7 @@ impl PeriodicTask for RentedHosts {
     const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         if self.retry_at.is_some_and(|at| Instant::now() < at) {
             return;
         }
@@ -38,10 +38,8 @@ impl PeriodicTask for RentedHosts {
             let advance = Command::RentedHost(RentedHostCommand::Advance { vm, operation });
 
             let result = store.propose_as_node(advance).await;
-            if let Err(error) = &result {
-                tracing::warn!(host = %name, %error, "cannot take a step of a rented host; retrying");
-            }
-            results.push(result.is_ok());
+            let step = problems.task(Self::NAME, &format!("take a step of the rented host {name}"));
+            results.push(step.report_proposal(result).is_some());
         }
 
         let has_failed = results.contains(&false) && !results.contains(&true);

@@ -21,6 +21,7 @@ use crate::{
     context::NodeContext,
     group_loads::{GroupLoads, Measurements, Request},
     periodic::{PeriodicTask, RunsOn},
+    problems::Problems,
 };
 
 /// Concurrent proposals.
@@ -43,7 +44,7 @@ impl PeriodicTask for VmGroups {
     // Only a cluster with groups pays for a thread, in `on_thread`.
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, group_loads, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, group_loads, problems, .. }: &NodeContext) {
         let view = store.view();
         if view.state.vm_groups.is_empty() {
             return self.trackers.clear();
@@ -56,13 +57,13 @@ impl PeriodicTask for VmGroups {
             let nodes = view.state.awake_nodes().collect();
             let parts = exchange(store, group_loads, nodes, Request::Measure).await;
             let (reachable, loads) = (parts.keys().copied().collect(), group_loads.clone());
-            self.on_thread(move |task| task.update(&view.state, &loads, parts)).await;
+            self.on_thread(problems, move |task| task.update(&view.state, &loads, parts)).await;
             let demands = self.trackers.iter().map(|(id, (_, it))| (*id, it.demand().clone()));
             let request = Request::Record(demands.collect());
             exchange(store, group_loads, reachable, request).await;
         }
         let view = store.view();
-        let steps = self.on_thread(move |task| task.steps(&view.state)).await;
+        let steps = self.on_thread(problems, move |task| task.steps(&view.state)).await;
         let proposals = stream::iter(steps)
             .map(|(group, command)| async move { (group, store.propose_as_node(command).await) });
         let mut results = proposals.buffer_unordered(PARALLEL);
@@ -124,12 +125,12 @@ impl VmGroups {
     /// Runs `work` on a blocking thread. If that fails, the task starts again as on a new leader.
     async fn on_thread<T: Default + Send + 'static>(
         &mut self,
+        problems: &Problems,
         work: impl FnOnce(&mut VmGroups) -> T + Send + 'static,
     ) -> T {
         let mut task = std::mem::take(self);
         let done = tokio::task::spawn_blocking(move || (work(&mut task), task)).await;
-        let done =
-            done.inspect_err(|error| tracing::error!(%error, "cannot plan VM groups; retrying"));
+        let done = problems.task(Self::NAME, "plan VM groups").report(done);
         let (result, task) = done.unwrap_or_default();
         *self = task;
         result

@@ -22,7 +22,7 @@ impl PeriodicTask for VmSchedules {
     // Only a cluster with schedules pays for a thread, in `run`.
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let view = store.view();
         if view.state.rests(Automation::Schedules) {
             return;
@@ -36,14 +36,14 @@ impl PeriodicTask for VmSchedules {
             let due = view.state.due_schedules(view.state.last_wall_ms);
             due.map(|(vm, edge)| (vm, edge, operation())).collect::<Vec<_>>()
         });
-        let rows = match planned.await {
-            Ok(rows) => rows,
-            Err(error) => return tracing::error!(%error, "cannot evaluate schedules; retrying"),
-        };
+        let step = problems.task(Self::NAME, "evaluate schedules");
+        let Some(rows) = step.report(planned.await) else { return };
+
+        let step = problems.task(Self::NAME, "start or stop VMs by their schedules");
         for rows in rows.chunks(limit::BATCH_MAX) {
             let command = Command::VmSchedule(VmScheduleCommand::Apply(rows.to_vec()));
-            if let Err(error) = store.propose_as_node(command).await {
-                return tracing::warn!(%error, "cannot start or stop VMs by their schedules; retrying");
+            if step.report_proposal(store.propose_as_node(command).await).is_none() {
+                return;
             }
         }
     }

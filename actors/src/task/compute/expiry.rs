@@ -20,7 +20,7 @@ impl PeriodicTask for Expiry {
     const OWN_THREAD: bool = false;
 
     /// Proposes one batch. Further VMs follow in the next runs.
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let rows: Vec<_> = {
             let view = store.view();
             if !view.state.is_wall_time_confirmed() {
@@ -32,8 +32,7 @@ impl PeriodicTask for Expiry {
         if rows.is_empty() {
             return;
         }
-        if let Err(error) = store.propose_as_node(Command::Vm(VmCommand::Expire(rows))).await {
-            tracing::warn!(%error, "cannot delete expired VMs; retrying");
-        }
+        let result = store.propose_as_node(Command::Vm(VmCommand::Expire(rows))).await;
+        problems.task(Self::NAME, "delete expired VMs").report_proposal(result);
     }
 }

@@ -48,7 +48,7 @@ impl PeriodicTask for Health {
             problems: Vec::new(),
         };
         let view = context.store.view();
-        let problems = context.problems.lasting(Instant::now());
+        let problems = view.state.recorded_problems(&context.problems.lasting(Instant::now()));
 
         // If this node was started beside a release that it cannot work with, these fields would stop the others.
         if !proposal::awaits_upgrade(&view.state) {

@@ -22,9 +22,9 @@ impl PeriodicTask for ImageReplicas {
         if !state.nodes.contains_key(&me) {
             return;
         }
-        if let Err(error) = remove_unused(store, files).await {
-            tracing::warn!(%error, "cannot remove unused image files; retrying");
-        }
+        let removed = remove_unused(store, files).await;
+        context.problems.task(Self::NAME, "remove unused image files").report(removed);
+
         let keepers: Vec<_> =
             state.nodes.keys().copied().filter(|it| state.is_dependable(*it)).collect();
         for image in state.images.values().filter(|image| !image.files.is_empty()) {
@@ -33,10 +33,10 @@ impl PeriodicTask for ImageReplicas {
             // An image from a backup has no holder until a restore has extracted it.
             let is_keeper = !state.is_far(me) && image.is_kept_by(me, keepers.iter().copied());
             let wanted = is_holder || !image.holders.is_empty() && is_keeper;
-            if (has_files != is_holder || wanted && !has_files)
-                && let Err(error) = files.fetch_missing(store, image, None).await
-            {
-                tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
+            if has_files != is_holder || wanted && !has_files {
+                let fetched = files.fetch_missing(store, image, None).await;
+                let activity = format!("copy image {} to this node", image.name);
+                context.problems.task(Self::NAME, &activity).report(fetched);
             }
             if let Some(disk_mib) = files.measure_disk_mib(image) {
                 // Each command updates some of the image's VMs. The image gets its size once all are done.

@@ -35,7 +35,8 @@ impl PeriodicTask for Pools {
                 Some((given, at)) if *given == wanted => {
                     let has_changed = !given.is_empty() || !host.pools().is_empty();
                     if has_changed && at.elapsed() < SETTLE_TIME {
-                        report_pools(&context.store, local, &view.state).await;
+                        // The driver may be restarting. The host's sweep reports a lasting failure.
+                        _ = report_pools(&context.store, local, &view.state).await;
                     }
                 }
                 _ => self.give(context, local).await,
@@ -58,11 +59,9 @@ impl Pools {
         }
 
         let wanted = wanted_pools(state, host);
-        match (local.set_pools)(&wanted) {
-            Ok(()) => drop(self.given.insert(host.id, (wanted, Instant::now()))),
-            Err(error) => {
-                tracing::warn!(host = %host.name, %error, "cannot store the host's pools; retrying");
-            }
+        let stored = (local.set_pools)(&wanted);
+        if context.problems.host(local, "store the host's pools").report(stored).is_some() {
+            self.given.insert(host.id, (wanted, Instant::now()));
         }
     }
 }

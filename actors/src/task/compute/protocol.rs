@@ -21,7 +21,7 @@ impl PeriodicTask for Protocol {
     const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let (now, to) = {
             let state = &store.view().state;
             // Never propose a protocol that this leader does not support itself.
@@ -30,15 +30,17 @@ impl PeriodicTask for Protocol {
         if to <= now {
             return;
         }
-        match store.propose_as_node(Command::Cluster(ClusterCommand::Raise { to })).await {
-            Ok(_) => tracing::info!(
+        let result = store.propose_as_node(Command::Cluster(ClusterCommand::Raise { to })).await;
+        if problems
+            .task(Self::NAME, "raise the cluster's protocol")
+            .report_proposal(result)
+            .is_some()
+        {
+            tracing::info!(
                 from = now,
                 to,
                 "all nodes support a newer protocol; the cluster uses it now"
-            ),
-            Err(error) => {
-                tracing::warn!(%error, from = now, to, "cannot raise the cluster's protocol; retrying")
-            }
+            );
         }
     }
 }

@@ -23,7 +23,7 @@ impl PeriodicTask for Canaries {
     const ON: RunsOn = RunsOn::Leader;
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let Some(host) = store.view().state.host_with_canary_due() else { return };
         let (vm, operation) = (uuid::Uuid::now_v7(), uuid::Uuid::now_v7());
         let command = CanaryCommand::Turn {
@@ -31,8 +31,7 @@ impl PeriodicTask for Canaries {
             vm: VmId::from_untyped_uuid(vm),
             operation: OperationId::from_untyped_uuid(operation),
         };
-        if let Err(error) = store.propose_as_node(Command::Canary(command)).await {
-            tracing::warn!(%error, "cannot create or delete a canary; retrying");
-        }
+        let result = store.propose_as_node(Command::Canary(command)).await;
+        problems.task(Self::NAME, "create or delete a canary").report_proposal(result);
     }
 }

@@ -10,6 +10,7 @@ use domain::{
     id::{HostId, VmGroupId, VmId},
     instance::Phase,
 };
+use drivers::Retry;
 use drivers::Usage;
 use futures_util::{StreamExt, stream};
 
@@ -83,11 +84,15 @@ impl PeriodicTask for Monitor {
         }
         monitor.record_file_systems(file_systems);
         monitor.record(at_s, samples);
-        monitor.write_batch();
-        if is_sweep_due
-            && let Err(error) = series::sweep(&monitor.directory, |file| is_wanted(state, file))
-        {
-            tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
+        context
+            .problems
+            .task(Self::NAME, "write the usage history to disk")
+            .report(monitor.write_batch());
+
+        if is_sweep_due {
+            let swept = series::sweep(&monitor.directory, |file| is_wanted(state, file));
+            let step = context.problems.task(Self::NAME, "remove the usage history of deleted VMs");
+            step.report_with(Retry::HOURLY, swept);
         }
     }
 }

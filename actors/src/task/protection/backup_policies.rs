@@ -24,7 +24,7 @@ impl PeriodicTask for BackupPolicies {
     // Only a cluster with backups pays for a thread, in `run`.
     const OWN_THREAD: bool = false;
 
-    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+    async fn run(&mut self, NodeContext { store, problems, .. }: &NodeContext) {
         let view = store.view();
         if !Scheduler::is_needed(&view.state) {
             return;
@@ -35,10 +35,8 @@ impl PeriodicTask for BackupPolicies {
             let commands = task.scheduler.plan(&view.state, uuid::Uuid::now_v7);
             (task, commands)
         });
-        let (task, commands) = match planned.await {
-            Ok(planned) => planned,
-            Err(error) => return tracing::error!(%error, "cannot plan backups; retrying"),
-        };
+        let step = problems.task(Self::NAME, "plan backups");
+        let Some((task, commands)) = step.report(planned.await) else { return };
         *self = task;
         for command in commands {
             match store.propose_as_node(command).await {

@@ -77,17 +77,14 @@ impl PeriodicTask for Replicas {
         let planned = tokio::task::spawn_blocking(move || {
             (plan(&view.state, &hosts, &mut candidates), candidates)
         });
-        let ((jobs, changed), candidates) = match planned.await {
-            Ok(planned) => planned,
-            Err(error) => return tracing::error!(%error, "cannot plan replicas; retrying"),
-        };
+        let step = context.problems.task(Self::NAME, "plan replicas");
+        let Some(((jobs, changed), candidates)) = step.report(planned.await) else { return };
         self.candidates = candidates;
         self.start(context, jobs).await;
         if !changed.is_empty() {
             let command = Command::Replica(ReplicaCommand::ApplyPolicies(changed));
-            if let Err(error) = context.store.propose_as_node(command).await {
-                tracing::debug!(%error, "cannot apply replica policies; retrying");
-            }
+            let result = context.store.propose_as_node(command).await;
+            context.problems.task(Self::NAME, "apply replica policies").report_proposal(result);
         }
     }
 }
@@ -114,6 +111,7 @@ impl Replicas {
                 images: context.images.clone(),
                 host,
                 vm,
+                problems: context.problems.clone(),
             };
             if self.jobs.start(key, (JOBS_MAX, on_host), |()| sender.run(job)) && is_full_copy {
                 self.full_copies.push(key);

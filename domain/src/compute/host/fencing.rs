@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Host;
 use crate::{
-    Draft, Fence,
+    Draft, Fence, State,
     id::{BootId, HostId},
     instance::Instance,
     migration,
@@ -46,6 +46,14 @@ impl Fencing {
             Fencing::Guard => Some(Key::FailoverByGuard),
             Fencing::Watchdog => Some(Key::FailoverByWatchdog),
         }
+    }
+}
+
+impl State {
+    /// Whether an expired lease proves that the protected guests of a host with this mechanism have ended.
+    #[must_use]
+    pub fn trusts(&self, fencing: Fencing) -> bool {
+        fencing.trust_setting().is_some_and(|key| self.setting(key) == 1)
     }
 }
 
@@ -150,7 +158,7 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
 pub(super) fn lease_expired(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&id) else { return };
-    if host.fencing().trust_setting().is_some_and(|key| state.setting(key) == 1) {
+    if state.trusts(host.fencing()) {
         record_evidence(draft, id, Evidence::Guard);
     }
 }

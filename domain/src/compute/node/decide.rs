@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{HealthReport, Join, Node, NodeCommand, NodeCondition, NodeProblem, far};
+use super::{HealthReport, Join, Node, NodeCommand, NodeCondition, far};
 use crate::{
     Draft, Feature, Revision, State,
     host::Evidence,
@@ -108,9 +108,8 @@ fn report(draft: &mut Draft, health: HealthReport) -> Result<(), Rejected> {
         draft.set_condition(id, Some(condition));
     }
     let refused = health.refused_hosts.into_iter().take(REFUSED_HOSTS_MAX);
-    let problems = health.problems.iter().take(NodeProblem::PER_NODE_MAX);
     let new = Node {
-        problems: problems.map(NodeProblem::truncated).collect(),
+        problems: draft.state().recorded_problems(&health.problems),
         refused_hosts: refused
             .map(|(host, reason)| (host, limit::truncate_to(&reason, REASON_BYTES_MAX)))
             .collect(),

@@ -358,11 +358,14 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         (Fencing::None, Failover::Rebuild | Failover::Restart) => {
             "it has no guard that ends the guest"
         }
+        (Fencing::Guard | Fencing::Watchdog, _) if !instance.guarded => {
+            "its guard spares the guest until the next start"
+        }
         (Fencing::Guard, Failover::Rebuild | Failover::Restart) => {
-            "its guard spares the guest until the next start, or is not accepted as proof (failover-by-guard)"
+            "its guard has no watchdog, so the guest still runs if that guard hangs"
         }
         (Fencing::Watchdog, Failover::Rebuild | Failover::Restart) => {
-            "its guard spares the guest until the next start, or is not accepted as proof (failover-by-watchdog)"
+            "its watchdog is not accepted as proof (failover-by-watchdog)"
         }
     };
     Some(format!(

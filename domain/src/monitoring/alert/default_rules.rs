@@ -126,13 +126,22 @@ const RULES_OF_PROTOCOL_8: [DefaultRule; 10] = [
         "a file system of the guest is more than 90 % full"),
 ];
 
+#[rustfmt::skip]
+const RULES_OF_PROTOCOL_9: [DefaultRule; 2] = [
+    ("host-problem", Signal::HostProblems, RuleCondition::Above(0), MINUTE_MS, Severity::Warning,
+        "the host has a lasting problem"),
+    ("vm-problem", Signal::VmProblem, RuleCondition::Above(0), MINUTE_MS, Severity::Warning,
+        "a background step for the VM keeps failing"),
+];
+
 /// Each list with the protocol that has added it. A released list never changes: new rules begin another one.
-const LISTS: [(u32, &[DefaultRule]); 5] = [
+const LISTS: [(u32, &[DefaultRule]); 6] = [
     (4, &RULES_OF_PROTOCOL_4),
     (5, &RULES_OF_PROTOCOL_5),
     (6, &RULES_OF_PROTOCOL_6),
     (7, &RULES_OF_PROTOCOL_7),
     (8, &RULES_OF_PROTOCOL_8),
+    (9, &RULES_OF_PROTOCOL_9),
 ];
 
 /// Adds the rules that a protocol has brought to an upgraded cluster. It skips a rule if its name is taken or the limit

@@ -1,6 +1,6 @@
 //! Computes the values of signals from the state.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Rule, Signal, Subject, reading};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     backup_store::BackupStore,
     cost::Payer,
     host::{FileSystemUsage, Host, Schedule},
-    id::ProviderId,
+    id::{ProviderId, VmId},
     label::has_all,
     name::Name,
     network::tunnel_outage,
@@ -186,6 +186,12 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
         Signal::StoreUsedPercent => sample_stores(state, |it| it.usage?.used_percent()),
         Signal::FailingAuditReceivers => sample_problems(state, NodeProblemKind::AuditReceiver),
         Signal::FailingTasks => sample_problems(state, NodeProblemKind::Task),
+        Signal::HostProblems => {
+            let hosts = state.hosts.values().filter(|host| has_all(&host.labels, &rule.labels));
+            let count = |host: &Host| i64::try_from(state.host_problems(host).count());
+            hosts.map(|host| (Subject::Host(host.id), count(host).unwrap_or(i64::MAX))).collect()
+        }
+        Signal::VmProblem => sample_vm_problems(state, &selector),
         Signal::UndrivenHosts => sample_reporting_nodes(state, |node| node.refused_hosts.len()),
         Signal::RotationPending => {
             let is_pending = state.rotation().is_some_and(|rotation| {
@@ -220,6 +226,22 @@ fn sample_problems(state: &State, kind: NodeProblemKind) -> Vec<Sample> {
     sample_reporting_nodes(state, |node| {
         node.problems.iter().filter(|problem| problem.kind == kind).count()
     })
+}
+
+/// Begins at the problems, because few VMs have any.
+fn sample_vm_problems(state: &State, selector: &Selector<'_>) -> Vec<Sample> {
+    let problems = state.nodes.values().flat_map(|node| state.problems_of(node));
+    let ids: BTreeSet<VmId> = problems
+        .filter_map(|problem| match problem.kind {
+            NodeProblemKind::Vm(id) => Some(id),
+            NodeProblemKind::AuditReceiver | NodeProblemKind::Task | NodeProblemKind::Host(_) => {
+                None
+            }
+        })
+        .collect();
+
+    let vms = ids.iter().filter_map(|id| state.vms.get(id)).filter(|vm| selector.selects(vm));
+    vms.map(|vm| (Subject::Vm(vm.id), 1)).collect()
 }
 
 fn sample_reporting_nodes(state: &State, count: impl Fn(&Node) -> usize) -> Vec<Sample> {

@@ -116,6 +116,10 @@ pub enum Signal {
     HostIoPressurePercent,
     /// The share of time in which a VM's vCPUs wait for a CPU, percent.
     VmCpuWaitingPercent,
+    /// The number of a host's background steps that keep failing.
+    HostProblems,
+    /// Whether a background step for a VM keeps failing.
+    VmProblem,
 }
 
 variants!(Signal: ALL);
@@ -325,6 +329,14 @@ impl Signal {
                 "failing-tasks",
                 "node",
                 "number of the node's background tasks that keep failing or crashing",
+            ),
+            Signal::HostProblems => host_gauge(
+                "host-problems",
+                "number of the host's background steps that keep failing",
+            ),
+            Signal::VmProblem => vm_signal(
+                "vm-problem",
+                "1 for a VM for which a background step keeps failing, such as the merge of its disk layers",
             ),
             Signal::UndrivenHosts => gauge_signal(
                 "undriven-hosts",

@@ -86,6 +86,13 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
             problems(state, *id, NodeProblemKind::AuditReceiver)
         }
         (Signal::FailingTasks, Subject::Node(id)) => problems(state, *id, NodeProblemKind::Task),
+        (Signal::HostProblems, Subject::Host(id)) => {
+            problems(state, state.hosts.get(id)?.node, NodeProblemKind::Host(*id))
+        }
+        // It may be on a host that the VM is leaving, or migrating to.
+        (Signal::VmProblem, Subject::Vm(id)) => {
+            state.nodes.keys().find_map(|node| problems(state, *node, NodeProblemKind::Vm(*id)))
+        }
         (Signal::UndrivenHosts, Subject::Node(id)) => {
             let hosts = state.nodes.get(id)?.refused_hosts.iter();
             first_few(&hosts.map(|(host, reason)| format!("{host}: {reason}")).collect::<Vec<_>>())

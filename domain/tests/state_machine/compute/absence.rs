@@ -55,7 +55,7 @@ fn status(world: &World, n: u128) -> Status {
 fn host_is_not_lost_until_its_absence_expires() {
     let mut world = World::new();
     let (host, fence) = host_and_fence(&world, 1);
-    let guard = HostCommand::Fencing { host, fence, fencing: Fencing::Guard };
+    let guard = HostCommand::Fencing { host, fence, fencing: Fencing::Watchdog };
     world.apply_as_node(Command::Host(guard)).unwrap();
     announce_absence(&mut world, 1, 120 * SECOND, false).unwrap();
     // The other hosts stop renewing their leases without an announcement.
@@ -114,7 +114,7 @@ fn report_guard(world: &mut World, (host, fence): (HostId, Fence)) -> Result<Out
     world.apply_as_node(Command::Host(HostCommand::Fencing {
         host,
         fence,
-        fencing: Fencing::Guard,
+        fencing: Fencing::Watchdog,
     }))
 }
 

@@ -11,7 +11,7 @@ use novacron_domain::{
     Fence,
     disk::Layer,
     envelope::Command,
-    host::{self, Fencing, HostCommand},
+    host::{self, HostCommand},
     id::{HostId, VmId},
     instance::{
         Action, EndReason, Failure, InstanceCommand, Liveness, MigrationEndpoint, ObservedState,
@@ -25,7 +25,7 @@ use novacron_domain::{
 };
 use proptest::prelude::*;
 
-use crate::world::{World, grant, id, name, spec};
+use crate::world::{World, default_fencing, grant, id, name, spec};
 
 /// The VM's actual state on a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -490,7 +490,7 @@ impl Model {
         for n in 1..=2 {
             self.world.apply_as_node(grant(n)).unwrap();
             if self.guarded {
-                let (host, fencing) = (id(n), Fencing::Guard);
+                let (host, fencing) = (id(n), default_fencing(&self.world.state));
                 let fence = self.world.state.hosts[&host].fence;
                 let command = HostCommand::Fencing { host, fence, fencing };
                 self.world.apply_as_node(Command::Host(command)).unwrap();

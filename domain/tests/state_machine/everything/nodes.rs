@@ -9,7 +9,7 @@ use novacron_domain::{
     cluster::ClusterCommand,
     disk::CopyReport,
     disk::{MemoryTask, MemoryUse},
-    host::{Capability, Capacity, DiskUsage, Fencing, Grant, Host, HostCommand, Schedule},
+    host::{Capability, Capacity, DiskUsage, Grant, Host, HostCommand, Schedule},
     instance::{
         Action, EndReason, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint,
         ObservedState, Phase, PlacementProposal, Report, Role,
@@ -28,7 +28,10 @@ use novacron_domain::{
 };
 
 use super::*;
-use crate::{sample::networks::link, world::health};
+use crate::{
+    sample::networks::link,
+    world::{default_fencing, health},
+};
 
 /// The zones from which a site rents. An admin may add the last, and a restored VM then waits for it too.
 const ZONES: [u128; 3] = [11, 12, 13];
@@ -123,7 +126,7 @@ impl Walk {
         for command in [
             HostCommand::OptIns { host, fence, has },
             HostCommand::Capabilities { host, fence, lacks: [].into() },
-            HostCommand::Fencing { host, fence, fencing: Fencing::Guard },
+            HostCommand::Fencing { host, fence, fencing: default_fencing(&state) },
             HostCommand::Pools { host, fence, pools: [(name("fast"), id(7 + at as u128))].into() },
             HostCommand::Space { host, fence, space: DiskUsage { states, ..DiskUsage::default() } },
         ] {

@@ -463,7 +463,7 @@ fn alerts_of_a_deleted_project_belong_to_the_cluster() {
 #[test]
 fn default_rules_depend_on_the_protocol() {
     for (protocol, count) in
-        [(PROTOCOL_OLDEST, 12), (5, 18), (6, 37), (7, 38), (PROTOCOL_VERSION, 48)]
+        [(PROTOCOL_OLDEST, 12), (5, 18), (6, 37), (7, 38), (8, 48), (PROTOCOL_VERSION, 50)]
     {
         assert_eq!(World::at_protocol(protocol).state.alert_rules.len(), count, "{protocol}");
     }

@@ -197,6 +197,7 @@ fn upgrade_adds_default_rules_unless_name_is_taken_or_limit_is_reached() {
     untouched.raise_protocol(6);
     untouched.raise_protocol(7);
     untouched.raise_protocol(8);
+    untouched.raise_protocol(9);
     assert!(untouched.state.alert_rules.keys().eq(new.state.alert_rules.keys()));
 
     // An admin has taken the first name, and left room for two more rules.

@@ -26,7 +26,7 @@ fn upgraded() -> World {
 fn report(world: &mut World, health: &HealthReport) -> Result<Outcome, Rejected> {
     let condition =
         ReportedCondition { wall_ms: 0, slowest_sync_ms: 0, certificate_until_wall_ms: u64::MAX };
-    let report = HealthReport { condition: Some(condition), protocol_max: 8, ..health.clone() };
+    let report = HealthReport { condition: Some(condition), protocol_max: 9, ..health.clone() };
     world.apply_as_node(Command::Node(NodeCommand::Report(Box::new(report))))
 }
 
@@ -61,6 +61,39 @@ fn problems_of_a_node_alert_in_new_and_upgraded_clusters() {
             report(&mut world, &health(1)).unwrap();
             world.tick(30_000);
             assert_eq!(firing(&world, rule), None);
+        }
+    }
+}
+
+#[test]
+fn problems_of_hosts_and_vms_show_there_and_alert_in_new_and_upgraded_clusters() {
+    for (rule, kind, shown) in [
+        ("host-problem", NodeProblemKind::Host(id(1)), (1, 0)),
+        ("vm-problem", NodeProblemKind::Vm(id(1)), (0, 1)),
+    ] {
+        for protocol in [8, 9] {
+            let mut world = add_running_vms(World::at_protocol(protocol), &[(1, 1)], &spec());
+            if protocol == 8 {
+                // The previous release knows only tasks.
+                let recorded = world.state.recorded_problems(&with_problem(kind).problems);
+                assert_eq!(recorded, with_problem(NodeProblemKind::Task).problems);
+                world.raise_protocol(9);
+            }
+            let counts = |state: &novacron_domain::State| {
+                let (host, vm) = (&state.hosts[&id(1)], &state.vms[&id(1)]);
+                (state.host_problems(host).count(), state.vm_problems(vm).count())
+            };
+
+            for _ in 0..4 {
+                report(&mut world, &with_problem(kind)).unwrap();
+                world.tick(30_000);
+            }
+            assert!(firing(&world, rule).unwrap().ends_with("broken)"), "{rule}");
+            assert_eq!(counts(&world.state), shown);
+
+            report(&mut world, &health(1)).unwrap();
+            world.tick(30_000);
+            assert_eq!((firing(&world, rule), counts(&world.state)), (None, (0, 0)));
         }
     }
 }

@@ -18,7 +18,7 @@ use plumbing::{COPY_TIMEOUT, Running};
 use rustix::process::{Signal, set_parent_process_death_signal};
 
 use crate::{
-    background::Recheck,
+    background::{Recheck, merging},
     context::Merges,
     disk::{
         in_use::is_shared_with_clone,
@@ -36,8 +36,8 @@ use crate::{
 pub(crate) struct OfflineMerge {
     top: PathBuf,
     is_cancelled: AtomicBool,
-    /// Set when the process has ended: true if it succeeded.
-    succeeded: OnceLock<bool>,
+    /// Set when the process has ended.
+    result: OnceLock<Result<(), String>>,
 }
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -48,34 +48,38 @@ impl OfflineMerge {
         commit
             .args(["-r", &format!("{MERGE_MIB_PER_S}M")])
             .stdout(Stdio::null())
-            .stderr(Stdio::null());
+            .stderr(Stdio::piped());
         let job = Arc::new(OfflineMerge {
             top: top_file,
             is_cancelled: AtomicBool::new(false),
-            succeeded: OnceLock::new(),
+            result: OnceLock::new(),
         });
         let shared = job.clone();
         // The child is killed when the thread that spawned it exits, so this thread lives as long as the child.
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
-                let succeeded = Running::start(&mut commit, COPY_TIMEOUT)
-                    .is_ok_and(|running| shared.wait(running));
-                let _ = shared.succeeded.set(succeeded);
+                let running = Running::start(&mut commit, COPY_TIMEOUT);
+                let running = running.map_err(|error| format!("cannot run qemu-img: {error}"));
+                let _ = shared.result.set(running.and_then(|running| shared.wait(running)));
             })
             .map_err(io("the thread of a merge"))?;
         Ok(job)
     }
 
-    fn wait(&self, mut running: Running) -> bool {
+    fn wait(&self, mut running: Running) -> Result<(), String> {
         loop {
             match running.poll() {
-                Ok(Some(output)) => return output.status.success(),
+                Ok(Some(output)) if output.status.success() => return Ok(()),
+                Ok(Some(output)) => {
+                    let stderr = String::from_utf8_lossy(&output.stderr);
+                    return Err(format!("{} ({})", stderr.trim(), output.status));
+                }
                 Ok(None) if !self.is_cancelled.load(Ordering::SeqCst) => {}
                 Ok(None) | Err(_) => {
                     // The guest may start once this returns, so the process must be gone.
                     running.kill_and_wait();
-                    return false;
+                    return Err("qemu-img was ended".to_owned());
                 }
             }
         }
@@ -102,13 +106,14 @@ impl Merges<'_> {
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
         let running = self.offline_merges.lock().get(&id).cloned();
-        let merged = match running.as_ref().map(|commit| commit.succeeded.get()) {
+        let merged = match running.as_ref().map(|commit| commit.result.get()) {
             Some(None) => return Ok(Recheck::Soon),
-            Some(Some(succeeded)) => {
+            Some(Some(result)) => {
                 self.offline_merges.lock().remove(&id);
-                if !succeeded {
-                    return Ok(Recheck::Later);
-                }
+                result
+                    .clone()
+                    .map_err(|message| DriverError::new(ErrorKind::Transient, message))?;
+                merging(id).succeeded();
                 running.map(|commit| commit.top.clone())
             }
             None => None,
@@ -158,7 +163,7 @@ impl Merges<'_> {
         let Some(commit) = self.offline_merges.lock().get(&id).cloned() else { return Ok(()) };
         commit.is_cancelled.store(true, Ordering::SeqCst);
         let started = std::time::Instant::now();
-        while commit.succeeded.get().is_none() {
+        while commit.result.get().is_none() {
             if started.elapsed() > TIMEOUT {
                 let message = "timed out cancelling the merge of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));

@@ -38,16 +38,20 @@ pub(crate) fn with_top_layers(definition: &str, written: Written) -> Result<Stri
     String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error))
 }
 
-/// Adds the encrypted layers, which libvirt cannot detect. `backing` returns them as XML for a disk's top file.
-pub(crate) fn with_encrypted_layers(
+/// Adds the backing chains that libvirt cannot detect: those of encrypted disks and of logical volumes. `backing` returns
+/// one as XML for a disk's top file.
+pub(crate) fn with_backing_chains(
     definition: &str,
     backing: &dyn Fn(&Path) -> Result<String, DriverError>,
 ) -> Result<String, DriverError> {
     let document = roxmltree::Document::parse(definition).map_err(|error| xml_error(&error))?;
     let mut completed = definition.to_owned();
-    for encryption in document.descendants().rev().filter(|node| node.has_tag_name("encryption")) {
-        if let Some(source) = encryption.parent()
-            && let Some(file) = source.attribute("file").or(source.attribute("dev"))
+    let disks = document.descendants().rev().filter(|node| node.has_tag_name("disk"));
+    for source in disks.flat_map(|disk| disk.children()).filter(|node| node.has_tag_name("source"))
+    {
+        let is_encrypted = source.children().any(|node| node.has_tag_name("encryption"));
+        if let Some(file) =
+            source.attribute("dev").or(source.attribute("file").filter(|_| is_encrypted))
         {
             completed.insert_str(source.range().end, &backing(file.as_ref())?);
         }

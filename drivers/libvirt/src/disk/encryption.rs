@@ -82,8 +82,9 @@ pub(super) fn label(file: &Path, id: DiskKeyId) -> Result<(), DriverError> {
     write().map_err(io(LAYER))
 }
 
-/// The encrypted layers that back a file, from the top down. Only an image may follow them.
+/// The layers that back a file and are encrypted if it is, from the top down. Only an image may follow them.
 pub(crate) fn layers_below(file: &Path) -> Result<Vec<PathBuf>, DriverError> {
+    let is_encrypted = key_of(file)?.is_some();
     let mut layers: Vec<PathBuf> = Vec::new();
     loop {
         let upper = layers.last().map_or(file, PathBuf::as_path);
@@ -91,7 +92,9 @@ pub(crate) fn layers_below(file: &Path) -> Result<Vec<PathBuf>, DriverError> {
             File::open(upper).and_then(|it| qcow2::backing_file(&it)).map_err(io(LAYER))?;
         match backing.map(|name| upper.with_file_name("").join(name)) {
             Some(lower)
-                if is_layer(&lower) && !layers.contains(&lower) && key_of(&lower)?.is_some() =>
+                if is_layer(&lower)
+                    && !layers.contains(&lower)
+                    && key_of(&lower)?.is_some() == is_encrypted =>
             {
                 layers.push(lower)
             }

@@ -21,22 +21,24 @@ use crate::{
     background::Recheck,
     context::LiveDisks,
     disk::{
+        encryption::is_layer,
         freeze::thaw,
         in_use::{in_use_error, is_shared_with_clone, lock_if_unused},
-        layer::{LayerCleanup, LayerStack, LayeredDisk},
+        layer::{LayerCleanup, LayerStack, LayeredDisk, split_path},
         reconcile::sync,
         snapshot::top_and_target,
     },
     guest::process::Process,
     host::CallContext,
     libvirt::{
+        apparmor,
         block_graph::BlockGraph,
         block_job,
         live::{self, AttachedDisk},
         observe,
     },
     record::{HoldReason, MergeWork, Record},
-    store::path::DiskPath,
+    store::{disk::Disk, path::DiskPath},
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -67,6 +69,20 @@ impl CallContext {
         } else {
             next.min(self.merge(id, &mut record, &stacks)?)
         })
+    }
+
+    /// See [`drivers::Driver::layers`].
+    pub(crate) fn count_layers(&self, id: VmId) -> Result<u32, DriverError> {
+        let attached = live::disks(&self.libvirt().require_domain(id)?)?;
+
+        let mut layers = 0;
+        for top in
+            attached.iter().filter_map(|disk| disk.file.as_path()).filter(|top| is_layer(top))
+        {
+            let disk = Disk::from_first_file(split_path(top).0);
+            layers = layers.max(disk.stack()?.layers().count());
+        }
+        Ok(u32::try_from(layers).unwrap_or(u32::MAX))
     }
 
     fn merge(
@@ -126,7 +142,7 @@ impl LiveDisks<'_> {
                 None => {}
             }
             let Some(guest_disk) = attached.iter().find(|it| it.target == target) else { continue };
-            match self.merge_disk(record, (&domain, guest_disk), (disk, &stack, top), &kept)? {
+            match self.merge_disk(id, record, (&domain, guest_disk), (disk, &stack, top), &kept)? {
                 Recheck::Soon => return Ok(Recheck::Soon),
                 Recheck::Later => next = Recheck::Later,
                 Recheck::Never => {}
@@ -138,6 +154,7 @@ impl LiveDisks<'_> {
     /// Removes a disk's unused layers, or else starts one merge.
     fn merge_disk(
         &self,
+        id: VmId,
         record: &Record,
         (domain, attached): (&Domain, &AttachedDisk),
         (disk, stack, top): (&LayeredDisk, &LayerStack, Layer),
@@ -154,19 +171,27 @@ impl LiveDisks<'_> {
                     next = Recheck::Soon;
                 }
                 // QEMU merges only layers that it has open. After a move from Ceph, it has none below the copied one.
-                LayerCleanup::Merge { top: merged, base, .. } => {
+                LayerCleanup::Merge { top: merged, base, above } => {
                     let is_in_chain = stack
                         .chain(top)
                         .take(attached.backing_indexes.len())
                         .any(|layer| layer == merged);
-                    merge = merge.or(is_in_chain.then_some((merged, base)));
+                    merge = merge.or(is_in_chain.then_some((merged, base, above)));
                 }
             }
         }
-        if let (Recheck::Never, Some((merged, base))) = (next, merge) {
+        if let (Recheck::Never, Some((merged, base, above))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
             self.stores.layers(&lower.as_path().into())?.prepare_merge(&upper, &lower)?;
-            block_job::start_merge(domain, &attached.target, (&upper, &lower), merged == top)?;
+
+            // QEMU also writes the name of the new backing file into the layer above.
+            let written: Vec<_> =
+                above.into_iter().chain([base]).map(|layer| disk.file(layer)).collect();
+            apparmor::lift_denials(id, &written)?;
+
+            block_job::start_merge(domain, &attached.target, (&upper, &lower), merged == top)
+                .map_err(apparmor::explain)?;
+            self.background.record_merge_start(id, &upper);
             return Ok(Recheck::Soon);
         }
         let is_blocked_by_clone =

@@ -58,18 +58,36 @@ pub(crate) fn stored_bytes(layer: &Path) -> Result<u64, DriverError> {
 /// If the header cannot be read, or the file has another kind of encryption.
 pub(crate) fn luks_header(file: &File) -> io::Result<Option<u64>> {
     const METHOD_OFFSET: u64 = 32;
-    const HEADER_LENGTH_OFFSET: u64 = 100;
     const LUKS_EXTENSION: u64 = 0x0537_be77;
     if read_u64(file, METHOD_OFFSET)? >> 32 == 0 {
         return Ok(None);
     }
+
+    let data = find_extension(file, LUKS_EXTENSION)?;
+    let data = data.ok_or_else(|| io::Error::other("it is encrypted, but not with LUKS"))?;
+    read_u64(file, data).map(Some)
+}
+
+/// Whether a qcow2 file declares its backing file as raw.
+///
+/// # Errors
+/// If the header cannot be read.
+pub(crate) fn has_raw_backing(file: &File) -> io::Result<bool> {
+    const BACKING_FORMAT_EXTENSION: u64 = 0xe279_2aca;
+    let Some(data) = find_extension(file, BACKING_FORMAT_EXTENSION)? else { return Ok(false) };
+    Ok(read_u64(file, data)?.to_be_bytes() == *b"raw\0\0\0\0\0")
+}
+
+/// The offset of the data of a header extension.
+fn find_extension(file: &File, kind: u64) -> io::Result<Option<u64>> {
+    const HEADER_LENGTH_OFFSET: u64 = 100;
     // Each extension is a type, a length, and data that is padded to 8 bytes.
     let mut offset = read_u64(file, HEADER_LENGTH_OFFSET)? >> 32;
     loop {
         let extension = read_u64(file, offset)?;
         match extension >> 32 {
-            0 => return Err(io::Error::other("it is encrypted, but not with LUKS")),
-            LUKS_EXTENSION => return read_u64(file, offset + 8).map(Some),
+            0 => return Ok(None),
+            found if found == kind => return Ok(Some(offset + 8)),
             _ => offset += 8 + (extension & 0xffff_ffff).next_multiple_of(8),
         }
     }

@@ -21,6 +21,7 @@ pub(crate) use super::hostdev::Unit;
 use crate::{
     host::{CallContext, Host},
     libvirt::error::io,
+    problems::Step,
     transfer::write_durably,
 };
 
@@ -140,9 +141,7 @@ impl Host {
     /// Cleans the devices that VMs have left, until the process exits.
     pub(crate) fn clean_devices(&self) {
         while self.devices.offers.values().any(|offer| offer.clean.is_some()) {
-            if let Err(error) = self.devices.clean_next() {
-                tracing::warn!(%error, "cannot clean a device; retrying");
-            }
+            Step::of_host("clean a device").report(self.devices.clean_next());
             std::thread::sleep(POLL_INTERVAL);
         }
     }

@@ -27,6 +27,7 @@ use crate::{
     disk::reconcile::remove_synced,
     host::LibvirtHost,
     libvirt::error::io,
+    problems::Step,
     store::path::DiskPath,
     transfer::write_durably,
 };
@@ -266,10 +267,7 @@ impl LibvirtHost {
                 let kind = self.change_in(self.host.pools.name_of(&claim.directory));
                 let call = self.call(kind, Some(lock), move |ctx| ctx.firmware().save_tpm(vm));
                 let result = tokio::time::timeout(SAVE_TIMEOUT, call).await.unwrap_or(Ok(false));
-                if result.inspect_err(
-                    |error| tracing::warn!(%vm, %error, "cannot save the state of a TPM; retrying"),
-                ) == Ok(true)
-                {
+                if Step::of_vm(vm, "save the state of the VM's TPM").report(result) == Some(true) {
                     saved.insert(vm, at);
                 } else {
                     retries.insert(vm, Instant::now() + RETRY_DELAY.mul_f64(0.5 + fastrand::f64()));

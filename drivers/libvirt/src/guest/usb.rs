@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::id::VmId;
-use drivers::{DriverError, LaunchSpec, device::Device};
+use drivers::{DriverError, LaunchSpec, Retry, device::Device};
 use virt::domain::Domain;
 
 use super::{
@@ -14,6 +14,7 @@ use super::{
 use crate::{
     calls::CallKind,
     host::{CallContext, LibvirtHost},
+    problems::Step,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -116,8 +117,11 @@ impl LibvirtHost {
                 known.insert(device.address.clone(), place);
                 let call =
                     self.call(CallKind::Change, Some(lock), move |ctx| ctx.replug_usb(vm, &device));
-                if let Ok(Err(error)) = tokio::time::timeout(REPLUG_TIMEOUT, call).await {
-                    tracing::warn!(%vm, %error, "cannot give a guest its USB device again");
+                let step = Step::of_vm(vm, "give the guest its USB device again");
+                match tokio::time::timeout(REPLUG_TIMEOUT, call).await {
+                    Ok(Ok(())) => step.succeeded(),
+                    Ok(Err(error)) => step.failed(&error, Retry::Never),
+                    Err(error) => step.failed(&error, Retry::Never),
                 }
             }
         }

@@ -10,11 +10,12 @@ use std::{
 
 use anyhow::{Result, bail};
 use domain::id::VmId;
+use drivers::Retry;
 use parking_lot::Mutex;
 use tokio::sync::broadcast;
 use virt::{connect::Connect, event, sys};
 
-use crate::libvirt::connections::is_alive;
+use crate::{libvirt::connections::is_alive, problems::Step};
 
 /// Handles libvirt's events.
 pub(crate) struct EventHandler {
@@ -108,7 +109,7 @@ pub(crate) fn start_event_loop() -> Result<()> {
     std::thread::Builder::new().name("libvirt-events".to_owned()).spawn(|| {
         loop {
             if let Err(error) = event::event_run_default_impl() {
-                tracing::warn!(%error, "libvirt's event loop failed");
+                Step::of_host("receive libvirt's events").failed(&error, Retry::Soon);
                 std::thread::sleep(std::time::Duration::from_secs(1));
             }
         }

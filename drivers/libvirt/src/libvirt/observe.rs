@@ -16,6 +16,8 @@ pub(crate) struct DomainState {
     pub(crate) halt_reason: Option<HaltReason>,
     /// The guest has shut down, and libvirt's state does not say whether it did so by itself.
     pub(crate) has_shut_down: bool,
+    /// The guest has suspended itself to memory. libvirt then refuses to shut it down, pause or migrate it.
+    pub(crate) is_asleep: bool,
 }
 
 impl DomainState {
@@ -26,7 +28,13 @@ impl DomainState {
 
     /// An instance that has no domain.
     pub(crate) fn without_domain(observed: ObservedState) -> DomainState {
-        DomainState { observed, has_leftover_qemu: false, halt_reason: None, has_shut_down: false }
+        DomainState {
+            observed,
+            has_leftover_qemu: false,
+            halt_reason: None,
+            has_shut_down: false,
+            is_asleep: false,
+        }
     }
 }
 
@@ -58,7 +66,7 @@ fn map_state(state: u32, reason: u32, record: &Record) -> DomainState {
         sys::VIR_DOMAIN_PAUSED => ObservedState::Paused,
         sys::VIR_DOMAIN_CRASHED => ObservedState::Stopped(EndReason::Crashed),
         sys::VIR_DOMAIN_SHUTOFF => ended(reason, record),
-        // Running, blocked, shutting down: the guest runs.
+        // Running, blocked, shutting down, or asleep until the driver wakes it.
         _ => ObservedState::Running,
     };
     let halt_reason = match reason {
@@ -74,7 +82,8 @@ fn map_state(state: u32, reason: u32, record: &Record) -> DomainState {
         && reason == sys::VIR_DOMAIN_SHUTOFF_SHUTDOWN
         && observed == ObservedState::Stopped(EndReason::Shutdown)
         && record.ended.is_none();
-    DomainState { observed, has_leftover_qemu, halt_reason, has_shut_down }
+    let is_asleep = state == sys::VIR_DOMAIN_PMSUSPENDED;
+    DomainState { observed, has_leftover_qemu, halt_reason, has_shut_down, is_asleep }
 }
 
 fn ended(reason: u32, record: &Record) -> ObservedState {
@@ -169,7 +178,13 @@ mod tests {
             let actual = map_state(state, reason, record);
             assert_eq!(
                 actual,
-                DomainState { observed, has_leftover_qemu: false, halt_reason, has_shut_down },
+                DomainState {
+                    observed,
+                    has_leftover_qemu: false,
+                    halt_reason,
+                    has_shut_down,
+                    is_asleep: false
+                },
                 "{reason}"
             );
         }

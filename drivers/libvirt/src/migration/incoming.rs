@@ -41,6 +41,7 @@ use crate::{
     host::{CallContext, Host, LibvirtHost},
     libvirt::error::io,
     network::{interface::Attachment, vlan},
+    problems::Step,
     store::{disk::Disk, lvm::Access},
 };
 
@@ -111,6 +112,8 @@ impl CallContext {
         let is_firmware =
             |first: &Path| first.file_stem().is_some_and(|it| it == firmware_disk::NAME);
         let sent = local_disks.filter(|first| volume::is_volume(first) || is_firmware(first));
+        let image = launch.image_file(&[FileKind::Qcow2, FileKind::Raw])?;
+        let sent = sent.chain(image.map(|(file, _)| file.to_owned()));
         let paths = TargetPaths::of(&launch, &files, sent, directory.join(MAILBOX), open_vswitch);
         Ok(MigrationEndpoint { address, definition: paths.to_json()? })
     }
@@ -295,10 +298,10 @@ impl LibvirtHost {
                 }
                 answered_at = Instant::now();
             } else if checked_at.elapsed() > SCAN_INTERVAL {
-                match self.remove_incoming_if_over(vm, answered_at.elapsed()).await {
-                    Ok(true) => return,
-                    Ok(false) => {}
-                    Err(error) => tracing::debug!(%vm, %error, "cannot remove incoming layers yet"),
+                let removed = self.remove_incoming_if_over(vm, answered_at.elapsed()).await;
+                let step = Step::of_host(format!("remove the incoming layers of VM {vm}"));
+                if step.report(removed) == Some(true) {
+                    return;
                 }
                 checked_at = Instant::now();
             }

@@ -39,7 +39,7 @@ impl CallContext {
         let written =
             |disk: &Disk| Ok(self.stores().source(self.stores().written(disk)?)?.path().clone());
         let newest = definition::with_top_layers(&definition, &written)?;
-        let newest = definition::with_encrypted_layers(&newest, &|top| {
+        let newest = definition::with_backing_chains(&newest, &|top| {
             self.stores().source(top.into())?.backing_xml(top)
         })?;
         self.libvirt()

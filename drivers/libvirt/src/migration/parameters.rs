@@ -1,5 +1,7 @@
 //! libvirt's flags and parameters for a migration.
 
+use std::path::{Path, PathBuf};
+
 use domain::operation::CopyPolicy;
 use drivers::{DriverError, OutgoingMigration};
 use virt::{
@@ -8,12 +10,19 @@ use virt::{
 };
 
 use crate::{
-    disk::definition::with_encrypted_layers,
+    disk::definition::with_backing_chains,
     host::CallContext,
     libvirt::live::{self, host_of},
     migration::target_paths::TargetPaths,
     rate_limits::cpu_shares,
 };
+
+/// GnuTLS renews a session's key after about 32 GiB. Before 3.8.11 that can crash the process if another thread uses the
+/// session, as QEMU's does on the main connection. With two or more, the memory takes connections of its own, each with
+/// one thread.
+fn safe_connections(wanted: u8, is_encrypted: bool) -> u8 {
+    if is_encrypted { wanted.max(2) } else { wanted }
+}
 
 impl CallContext {
     pub(crate) fn migration_parameters(
@@ -35,12 +44,16 @@ impl CallContext {
         if auto_converge {
             flags |= sys::VIR_MIGRATE_AUTO_CONVERGE;
         }
+
+        let is_encrypted = address.starts_with("qemu+tls:");
+        let connections = safe_connections(connections, is_encrypted);
         if connections > 1 {
             flags |= sys::VIR_MIGRATE_PARALLEL;
         }
-        if address.starts_with("qemu+tls:") {
+        if is_encrypted {
             flags |= sys::VIR_MIGRATE_TLS;
         }
+
         let writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
         let (pooled, copied): (Vec<_>, Vec<_>) =
             writable.partition(|disk| self.files().is_pooled(&disk.file));
@@ -54,29 +67,35 @@ impl CallContext {
         if outgoing.pooled || !pooled.is_empty() {
             flags |= sys::VIR_MIGRATE_UNSAFE;
         }
-        let host = host_of(address).map(|host| format!("tcp://{host}"));
+        let host = host_of(address);
         let live = domain.xml_desc(sys::VIR_DOMAIN_XML_MIGRATABLE | sys::VIR_DOMAIN_XML_SECURE);
         let live = live.map_err(|error| crate::libvirt::error::from_libvirt(&error))?;
         let live = cpu_shares::removed_from(&live)?;
         let target = TargetPaths::from_json(&outgoing.target.definition)?;
         target.check_bridges(&live::nics(domain)?)?;
         let attached = live::disks(domain)?;
-        let backing = |there: &std::path::Path| {
+        let backing = |there: &Path| {
             let here = attached.iter().find(|it| {
                 target.target_disk_path(&it.file).is_some_and(|path| path.as_path() == Some(there))
             });
             here.map_or(Ok(String::new()), |disk| {
-                self.stores().source(disk.file.clone())?.backing_xml(there)
+                let image_there =
+                    |image: &Path| target.target_disk_path(&image.into()).map(PathBuf::from);
+                self.stores().source(disk.file.clone())?.with_image(image_there).backing_xml(there)
             })
         };
-        let definition = with_encrypted_layers(&target.apply(&live)?, &backing)?;
+        let definition = with_backing_chains(&target.apply(&live)?, &backing)?;
         let parameters = MigrateParameters {
             parallel_connections: (connections > 1).then_some(connections.into()),
             bandwidth: (bandwidth_mib_s > 0).then_some(u64::from(bandwidth_mib_s)),
             dest_xml: Some(definition.clone()),
             persist_xml: Some(definition),
             migrate_disks: disks,
-            uri: host,
+            uri: host.map(|host| format!("tcp://{host}")),
+            // With several connections, libvirt before 10.3 would expect an empty name in the certificate for the disks.
+            tls_destination: host
+                .filter(|_| is_encrypted)
+                .map(|host| host.trim_matches(['[', ']']).to_owned()),
             ..MigrateParameters::default()
         };
         Ok((flags, parameters))

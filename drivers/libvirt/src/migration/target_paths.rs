@@ -46,7 +46,7 @@ pub(crate) struct TargetPaths {
 }
 
 impl TargetPaths {
-    /// `sent` are the first files of the volumes and the firmware disk that the source sends.
+    /// `sent` are the first files of the volumes and the firmware disk that the source sends, and the image.
     pub(crate) fn of(
         launch: &LaunchSpec,
         files: &InstanceFiles,

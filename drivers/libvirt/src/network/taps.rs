@@ -9,7 +9,7 @@ use std::{
 };
 
 use domain::{id::VmId, vm::Mac};
-use drivers::{DriverError, ErrorKind};
+use drivers::{DriverError, ErrorKind, Retry};
 use net_protocol::{Client, Counters, Error};
 use nix::net::if_::if_nametoindex;
 use parking_lot::Mutex;
@@ -24,6 +24,7 @@ use crate::{
         interface::{Attachment, Nic},
         vlan,
     },
+    problems::Step,
 };
 
 /// The timeout for a new NIC, whose plan may still be on its way.
@@ -173,17 +174,20 @@ impl LibvirtHost {
         };
         // Most events concern a guest that needs nothing, and must not wait for its lock.
         let nics = self.run_read_only(move |ctx| ctx.nics().unconnected_nics(vm)).await;
+        let step = Step::of_vm(vm, "connect the guest's NICs");
         if nics.is_ok_and(|nics| nics.is_empty()) {
-            return;
+            return step.succeeded();
         }
+
+        let mut cause = "the network's plan lacks them".to_owned();
         for _ in 0..ATTEMPTS_MAX {
             match self.with_lock(vm, connect).await {
-                Ok(true) => return,
+                Ok(true) => return step.succeeded(),
                 Ok(false) => {}
-                Err(error) => tracing::debug!(%vm, %error, "cannot connect the guest's NICs yet"),
+                Err(error) => cause = error.message,
             }
             tokio::time::sleep(RETRY_DELAY.mul_f64(1.0 + fastrand::f64())).await;
         }
-        tracing::warn!(%vm, "a NIC of the guest stays unconnected");
+        step.failed(&format!("{cause}; reboot the VM"), Retry::Never);
     }
 }

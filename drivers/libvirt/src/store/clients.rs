@@ -23,6 +23,7 @@ use crate::{
     disk::reconcile::remove_synced,
     host::{CallContext, LibvirtHost},
     libvirt::{error::io, live},
+    problems::Step,
 };
 
 /// A host's knowledge of the last guest on a disk.
@@ -196,8 +197,8 @@ impl LibvirtHost {
         let mut pending = self.host.records.ids();
         while !pending.is_empty() {
             for vm in std::mem::take(&mut pending) {
-                if let Err(error) = self.with_lock(vm, move |ctx| ctx.record_if_running(vm)).await {
-                    tracing::warn!(%vm, %error, "cannot record the guest's Ceph clients yet");
+                let recorded = self.with_lock(vm, move |ctx| ctx.record_if_running(vm)).await;
+                if Step::of_vm(vm, "record the guest's Ceph clients").report(recorded).is_none() {
                     pending.push(vm);
                 }
             }

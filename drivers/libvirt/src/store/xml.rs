@@ -1,7 +1,8 @@
-//! The `<source>` element of a disk, with its keys and its encrypted layers.
+//! The `<source>` element of a disk, with its keys and the backing chain that libvirt cannot detect.
 
 use std::{
     ffi::OsString,
+    fs::File,
     path::{Path, PathBuf},
 };
 
@@ -12,14 +13,19 @@ use serde::Serialize;
 
 use crate::{
     context::Stores,
-    disk::encryption,
+    disk::{encryption, qcow2},
+    libvirt::error::io,
     store::{
         path::{DiskPath, Kind},
         rbd,
     },
 };
 
-/// An encrypted layer below the top one, which libvirt would open without its key. Without fields: the chain's end.
+/// A file below the top layer. Without fields: the chain's end.
+///
+/// libvirt would open an encrypted layer without its key. Its helper for AppArmor may not read logical volumes, and would
+/// leave their backing layers out of the guest's profile. That helper detects nothing once one file is named, so a chain
+/// is named down to its image.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename = "backingStore")]
 pub(crate) struct Backing {
@@ -41,6 +47,7 @@ pub(crate) struct Format {
 
 impl Format {
     pub(crate) const QCOW2: Format = Format { kind: "qcow2" };
+    const RAW: Format = Format { kind: "raw" };
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -57,9 +64,12 @@ pub(crate) struct Source {
     path: DiskPath,
     #[serde(skip)]
     pub(crate) is_pooled: bool,
-    /// The names of the encrypted layers below it.
+    /// The names of the layers below it, if libvirt must be told.
     #[serde(skip)]
     below: Vec<OsString>,
+    /// The image below those layers.
+    #[serde(skip)]
+    base: Option<(PathBuf, Format)>,
     #[serde(rename = "@file", skip_serializing_if = "Option::is_none")]
     file: Option<PathBuf>,
     #[serde(rename = "@dev", skip_serializing_if = "Option::is_none")]
@@ -146,9 +156,38 @@ impl Source {
         }
     }
 
-    /// The encrypted layers below it, if they are in the directory of `top`.
+    /// Replaces the path of the image below it. With `None`, libvirt detects the image.
+    pub(crate) fn with_image(self, path: impl Fn(&Path) -> Option<PathBuf>) -> Source {
+        let base = self.base.and_then(|(image, format)| Some((path(&image)?, format)));
+        Source { base, ..self }
+    }
+
+    /// Reads the chain below a layer.
+    fn read_chain(&mut self, top: &Path) -> Result<(), DriverError> {
+        let below = encryption::layers_below(top)?;
+        self.below = below.iter().filter_map(|layer| layer.file_name()).map(Into::into).collect();
+        let Some(lowest) = below.last() else { return Ok(()) };
+
+        let read_base = || {
+            let lowest = File::open(lowest)?;
+            let image = qcow2::backing_file(&lowest)?.filter(|file| !encryption::is_layer(file));
+            let format = if qcow2::has_raw_backing(&lowest)? { Format::RAW } else { Format::QCOW2 };
+            Ok(image.map(|image| (image, format)))
+        };
+        self.base = read_base().map_err(io("a layer of the disk"))?;
+        Ok(())
+    }
+
+    /// The chain below it, if its layers are in the directory of `top`.
     pub(crate) fn backing(&self, top: &Path) -> Option<Backing> {
-        self.below.iter().rev().fold(None, |backing, name| {
+        let image = self.base.clone().map(|(image, format)| Backing {
+            kind: Some("file"),
+            format: Some(format),
+            source: Some(Source::local(image)),
+            backing: Some(Box::default()),
+        });
+
+        self.below.iter().rev().fold(image, |backing, name| {
             let below = |path: &Option<PathBuf>| path.as_ref().map(|_| top.with_file_name(name));
             let source =
                 Source { file: below(&self.file), device: below(&self.device), ..self.clone() };
@@ -209,13 +248,16 @@ impl Stores<'_> {
             }
         };
 
-        let Some(key) = key else { return Ok(source) };
-        self.libvirt.define_key(key)?;
-        let secret = Secret { kind: "passphrase", id: key.to_string() };
-        source.encryption = Some(Encryption { format: "luks", secret });
-        if let Some(top) = path.as_path() {
-            let below = encryption::layers_below(top)?;
-            source.below = below.iter().filter_map(|it| it.file_name()).map(Into::into).collect();
+        if let Some(key) = key {
+            self.libvirt.define_key(key)?;
+            let secret = Secret { kind: "passphrase", id: key.to_string() };
+            source.encryption = Some(Encryption { format: "luks", secret });
+        }
+
+        if let Some(top) = path.as_path().filter(|top| encryption::is_layer(top))
+            && (key.is_some() || source.device.is_some())
+        {
+            source.read_chain(top)?;
         }
         Ok(source)
     }

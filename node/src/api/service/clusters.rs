@@ -77,18 +77,28 @@ fn guarded_host(state: &State, host: &LocalHost) -> Option<v1::GuardedHost> {
     Some(v1::GuardedHost { host: host.name.to_string(), ends_in_ms })
 }
 
-fn show_problem(problem: &NodeProblem) -> v1::NodeProblem {
+fn show_problem(state: &State, problem: &NodeProblem) -> v1::NodeProblem {
     let remedy = match problem.kind {
         NodeProblemKind::AuditReceiver => {
             "correct the receiver, or its [[audit_receiver]] on that node; it then catches up"
         }
-        NodeProblemKind::Task => {
+        NodeProblemKind::Task | NodeProblemKind::Host(_) | NodeProblemKind::Vm(_) => {
             "the node keeps trying; run `novacron doctor` on it, and read its log"
         }
     };
+
+    // The node reports a VM by its id, since it may be renamed.
+    let name = if let NodeProblemKind::Vm(id) = problem.kind
+        && let Some(vm) = state.vms.get(&id)
+    {
+        format!("{}/{}", vm.project, vm.name)
+    } else {
+        problem.name.clone()
+    };
+
     v1::NodeProblem {
         kind: problem.kind.as_str().to_owned(),
-        name: problem.name.clone(),
+        name,
         message: problem.message.clone(),
         remedy: remedy.to_owned(),
     }
@@ -114,7 +124,11 @@ fn show_node(state: &State, group: &Group, node: &Node) -> v1::Node {
         protocol_max: node.protocol_max,
         asleep: state.is_node_asleep(node.id),
         far: convert::far::far(node),
-        problems: state.problems_of(node).iter().map(show_problem).collect(),
+        problems: state
+            .problems_of(node)
+            .iter()
+            .map(|problem| show_problem(state, problem))
+            .collect(),
         hosts_not_taken_up: node
             .refused_hosts
             .iter()

@@ -81,7 +81,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     lab.create_image("tiny").await;
     let client = lab.client();
     let lost = "host-0003";
-    await_host(&client, lost, |host| host.fencing == "guard").await;
+    await_host(&client, lost, |host| host.fencing == "watchdog").await;
     for name in ["host-0001", "host-0002"] {
         schedule_host(&client, name, "cordon").await;
     }

@@ -54,6 +54,6 @@ async fn far_node_loses_its_vote_and_gets_vms_last() {
     assert_eq!(host_of("d"), "host-0003");
 
     lab.await_voters(3).await;
-    until("the guard has no deadline", async || fencing(&shell) == "guard").await;
+    until("the guard has no deadline", async || fencing(&shell) == "watchdog").await;
     lab.cluster.stop().await;
 }

@@ -194,7 +194,7 @@ async fn failover_keeps_the_old_disks_as_orphans() {
     for name in ["host-0002", "host-0003"] {
         schedule_host(&client, name, "cordon").await;
     }
-    await_host(&client, "host-0001", |host| host.fencing == "guard").await;
+    await_host(&client, "host-0001", |host| host.fencing == "watchdog").await;
     let vm =
         start_vm(&client, "web", v1::VmSpec { failover: "rebuild".to_owned(), ..spec() }).await;
     for name in ["host-0002", "host-0003"] {

@@ -96,7 +96,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
 
     lab.cluster.start_node(2).await.unwrap();
     let back =
-        await_host(&client, absent_host, |host| host.away_ms == 0 && host.fencing == "guard");
+        await_host(&client, absent_host, |host| host.away_ms == 0 && host.fencing == "watchdog");
     tokio::time::timeout(BEFORE_ABSENCE_ENDS, back)
         .await
         .expect("the node does not end its absence");

@@ -79,7 +79,7 @@ async fn child_of(client: &Client, operation: &str, host: &str) -> v1::Operation
 pub async fn inject_faults(tally: &Arc<FaultTally>) {
     let mut env = FaultEnv::start(HOSTS, tally).await;
     for number in 0..HOSTS {
-        await_host(&env.client, &host_name(number), |host| host.fencing == "guard").await;
+        await_host(&env.client, &host_name(number), |host| host.fencing == "watchdog").await;
     }
     // Injects each fault, including a hang, into each call.
     env.script.hold();

@@ -80,7 +80,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         let web = get_vm(&client, "web").await.unwrap();
         // The same instance still runs: the restart has not touched the guest.
         assert_eq!((&*web.phase, &*web.host, &web.instance), ("running", name, &instance));
-        let host = await_host(&client, name, |host| host.fencing == "guard").await;
+        let host = await_host(&client, name, |host| host.fencing == "watchdog").await;
         assert_eq!(
             (host.cpu_millicores, host.memory_mib, host.disk_mib),
             // A new cluster counts four vCPUs for each CPU.
@@ -105,7 +105,7 @@ async fn absence_ends_when_the_node_is_back() {
             // If the node did not end the absence, it would last 135 s.
             wait.pause(format!("guard: {has_guard}")).await;
         }
-        let fencing = if has_guard { "guard" } else { "none" };
+        let fencing = if has_guard { "watchdog" } else { "none" };
         await_host(&client, "host-0001", |host| host.fencing == fencing).await;
         lab.cluster.stop().await;
     }

@@ -285,7 +285,7 @@ async fn default_rules_are_documented() {
         AlertsClient::new(channel).list_alert_rules(request).await
     });
     let rules = call.await.unwrap().alert_rules;
-    assert_eq!(rules.len(), 48);
+    assert_eq!(rules.len(), 50);
     for rule in rules {
         assert!(
             page.contains(&format!("| `{}` |", rule.name)),

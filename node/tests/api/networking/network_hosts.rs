@@ -323,7 +323,7 @@ async fn address_follows_the_vm_among_the_hosts_with_networks() {
     assert_eq!(wait_done(&client, &migration).await.status, "done");
     check(1).await;
 
-    await_host(&client, "host-0002", |host| host.fencing == "guard").await;
+    await_host(&client, "host-0002", |host| host.fencing == "watchdog").await;
     lab.cluster.hosts()[1].suspended.store(true, Ordering::Relaxed);
     check(0).await;
     lab.cluster.stop().await;

@@ -11,7 +11,7 @@ use domain::{
     limit,
     replica::{ReplicaCommand, ReplicaCopy, Transfer, TransferFailure},
 };
-use drivers::{DriverError, ErrorKind, LaunchSpec, ReleaseRequest};
+use drivers::{DriverError, ErrorKind, LaunchSpec, ReleaseRequest, Retry};
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
 
@@ -20,6 +20,7 @@ use crate::{
     context::LocalHost,
     files::ImageFiles,
     host::with_timeout,
+    problems::Problems,
     transfer::{
         replica::{Failure, Header, Response, interrupted, launch_with_image},
         time_for,
@@ -40,6 +41,7 @@ pub(super) struct Sender {
     pub(super) images: Arc<ImageFiles>,
     pub(super) host: Arc<LocalHost>,
     pub(super) vm: VmId,
+    pub(super) problems: Arc<Problems>,
 }
 
 fn driver_failure(error: DriverError) -> Failure {
@@ -72,7 +74,7 @@ impl Sender {
             Job::Rescue => row.rescue.as_ref().and_then(|it| it.problem.as_ref()),
             Job::Update(_) | Job::ReportNoHost => row.problem.as_ref(),
             Job::Remove(_) | Job::ReleaseVolumes => {
-                tracing::warn!(%vm, host = %self.host.name, error = message, "cannot remove an unused replica; retrying");
+                self.problems.vm(vm, "remove an unused replica").failed(&message, Retry::Soon);
                 return Err(());
             }
         };

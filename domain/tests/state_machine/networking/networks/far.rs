@@ -1,7 +1,7 @@
 //! Far nodes. In `with_far_host()`, the node `n2` is far and takes the default project. It drives host 4.
 
 use novacron_domain::{
-    host::{Fencing, Status},
+    host::Status,
     id::NodeId,
     network::{AddressCommand, AddressPoolCommand},
     node::{Far, NodeCommand},
@@ -11,7 +11,10 @@ use novacron_domain::{
 };
 
 use super::*;
-use crate::{protocol::join_node, world::health};
+use crate::{
+    protocol::join_node,
+    world::{default_fencing, health},
+};
 
 const FAR: u128 = 4;
 
@@ -68,7 +71,7 @@ fn guard_report(world: &World) -> Command {
     Command::Host(HostCommand::Fencing {
         host: host.id,
         fence: host.fence,
-        fencing: Fencing::Guard,
+        fencing: default_fencing(&world.state),
     })
 }
 

@@ -76,7 +76,7 @@ impl Trio {
             let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
             send(
                 world,
-                Command::Host(HostCommand::Fencing { host, fence, fencing: Fencing::Guard }),
+                Command::Host(HostCommand::Fencing { host, fence, fencing: Fencing::Watchdog }),
             )
             .unwrap();
         }

@@ -15,7 +15,7 @@ use super::{
     holders::{all_holders, holders},
     session::Session,
 };
-use crate::{disk::encryption::is_layer, store::medium::Room};
+use crate::{disk::encryption::is_layer, problems::Step, store::medium::Room};
 
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The interval of the checks that nothing has called for.
@@ -46,17 +46,13 @@ struct Watcher {
 impl San {
     /// Never returns.
     pub(super) fn watch(&self) {
-        let (mut watcher, mut slow_at, mut last_error) = (Watcher::default(), Instant::now(), None);
+        let step = Step::of_host(format!("look after the volumes of the group {}", self.group));
+        let (mut watcher, mut slow_at) = (Watcher::default(), Instant::now());
         loop {
             let is_slow = slow_at <= Instant::now();
-            let error = watcher.run(self, is_slow).err().map(|error| error.to_string());
-            if is_slow && error.is_none() {
+            if step.report(watcher.run(self, is_slow)).is_some() && is_slow {
                 slow_at = Instant::now() + SLOW_INTERVAL;
             }
-            if let Some(error) = error.as_ref().filter(|_| error != last_error) {
-                tracing::warn!(directory = %self.group, error, "cannot look after the pool's volumes");
-            }
-            last_error = error;
             std::thread::sleep(INTERVAL);
         }
     }

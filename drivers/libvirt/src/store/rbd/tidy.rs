@@ -8,6 +8,7 @@ use drivers::DriverError;
 use super::{LONG_TIMEOUT, Rbd, images::Child};
 use crate::{
     background::Recheck,
+    problems::Step,
     store::{DiskStore, disk::Disk},
 };
 
@@ -66,9 +67,8 @@ impl Rbd {
         }
         let store = Rbd::new(self.pool.clone(), super::Answers::default(), self.sockets.clone());
         std::thread::spawn(move || {
-            if let Err(error) = step(&store) {
-                tracing::info!(%error, "cannot remove an unused image yet");
-            }
+            let activity = format!("remove an unused image of the Ceph pool {}", store.ceph().name);
+            Step::of_host(activity).report(step(&store));
             store.pool.is_tidying.store(false, Ordering::SeqCst);
         });
     }

@@ -142,7 +142,7 @@ impl Hardware {
             .filter(|it| it.attribute("mode") == Some("host-model"));
         if let Some((cpu, own)) = self.cpu.as_ref().zip(own) {
             let element = |name| child(own, name).map_or("", |it| &definition[it.range()]);
-            let layout = [element("topology"), element("numa")].concat();
+            let layout = ["topology", "maxphysaddr", "numa"].map(element).concat();
             edits.push((own.range(), format!("{}{layout}</cpu>", cpu.to_xml()?)));
         }
 

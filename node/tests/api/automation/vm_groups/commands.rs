@@ -149,7 +149,7 @@ async fn members_of_a_dead_host_are_replaced_by_default_and_others_are_reported(
     lab.create_image("tiny").await;
     let (shell, client) = (Shell::new(&lab), lab.client());
     for host in 0..3 {
-        await_host(&client, &host_name(host), |host| host.fencing == "guard").await;
+        await_host(&client, &host_name(host), |host| host.fencing == "watchdog").await;
     }
     shell.check(&[
         ("vm-group create web --image tiny --min 3", 0, ""),
