@@ -252,6 +252,7 @@ impl Command {
                 | Command::Backup(backup::Verb::Cp(_))
                 | Command::Lock(lock::Verb::Run { .. })
                 | Command::Provider(provider::Verb::Check(_))
+                | Command::Host(host::HostVerb::Check(_))
         )
     }
 }

@@ -1,6 +1,7 @@
 //! Results of diagnostic checks, and how they are printed.
 
 use anyhow::Result;
+use client::v1;
 use serde::Serialize;
 
 use crate::{
@@ -9,8 +10,11 @@ use crate::{
 };
 
 /// The result of a check, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display, strum::EnumString,
+)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum CheckStatus {
     /// The check passed.
     Good,
@@ -65,6 +69,19 @@ impl Finding {
     ) -> Finding {
         let (check, found, remedy) = (check.to_owned(), found.into(), remedy.into());
         Finding { check, verdict, found, remedy }
+    }
+}
+
+impl From<Finding> for v1::Finding {
+    fn from(Finding { check, verdict, found, remedy }: Finding) -> v1::Finding {
+        v1::Finding { check, verdict: verdict.to_string(), found, remedy }
+    }
+}
+
+impl From<v1::Finding> for Finding {
+    /// A verdict of a later release is no pass.
+    fn from(v1::Finding { check, verdict, found, remedy }: v1::Finding) -> Finding {
+        Finding { check, verdict: verdict.parse().unwrap_or(CheckStatus::Bad), found, remedy }
     }
 }
 

@@ -28,12 +28,14 @@ mod progress;
 mod report;
 mod rpc;
 mod scrape;
+mod signals;
 mod source;
 mod spec;
 pub mod store_secret;
 mod text;
 mod unit;
 mod usage;
+mod wait;
 mod when;
 
 pub use access::{Access, AccessOptions, NewAccessFile};

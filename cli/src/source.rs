@@ -1,5 +1,6 @@
 //! Prepares an image's files for upload: downloads, verifies, unpacks and converts them.
 
+pub(crate) mod canary;
 pub(crate) mod catalogue;
 pub(crate) mod checksum;
 pub(crate) mod download;

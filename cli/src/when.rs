@@ -2,14 +2,27 @@
 
 use std::time::Duration;
 
+use client::v1::{self, clusters_client::ClustersClient};
 use domain::{cost::DAY_MS, limit::EXPIRY_MS_MAX};
 use jiff::{
     Timestamp, ZonedDateTime,
     civil::{Date, DateTime},
+    fmt::rfc2822::DateTimeParser,
     tz::Offset,
 };
 
-use crate::unit::time_ms;
+use crate::{Session, unit::time_ms};
+
+/// Returns the time by a node's clock, in whole seconds. This machine's may be off by hours.
+pub(crate) async fn cluster_time(session: &Session) -> Result<Timestamp, client::Error> {
+    let call = session.client.call(v1::GetVersionRequest {}, async |channel, request| {
+        let response = ClustersClient::new(channel).get_version(request).await?;
+        let date = response.metadata().get("date").and_then(|date| date.to_str().ok());
+        let time = date.and_then(|date| DateTimeParser::new().parse_timestamp(date).ok());
+        Ok(tonic::Response::new(time))
+    });
+    Ok(call.await?.unwrap_or_else(Timestamp::now))
+}
 
 /// Parses a duration such as `90`, `1.5s` or `10m`. A number without a unit is seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {

@@ -131,6 +131,8 @@ pub struct Api {
     /// Limits concurrent reads of many VMs' samples, and searches in the audit trail.
     pub(crate) usage_permits: Arc<tokio::sync::Semaphore>,
     pub(crate) receivers: Arc<actors::Receivers>,
+    /// The node's configuration file, if it has one.
+    pub(crate) config_file: Option<std::path::PathBuf>,
     /// Records accesses and refusals.
     pub(crate) recorder: Arc<Recorder>,
     /// The identity providers with which users sign in.

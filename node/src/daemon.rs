@@ -75,6 +75,8 @@ const RECONCILE_CONCURRENCY: usize = 32;
 pub struct Daemon {
     /// Its replica of the cluster's state.
     pub store: Store,
+    /// The failures of its background work.
+    pub problems: Arc<Problems>,
     actors: ActorSystem,
     pub(crate) hosts: Vec<Arc<LocalHost>>,
     pub(crate) monitor: Arc<Monitor>,
@@ -161,6 +163,7 @@ impl Daemon {
             monitor: monitor.clone(),
             group_loads: group_loads.clone(),
             directory: options.directory.clone(),
+            config_file: options.upkeep.config_file.clone(),
         };
         let service = api::service(api, store.clone()).map_request(
             |request: http::Request<hyper::body::Incoming>| request.map(axum::body::Body::new),
@@ -206,7 +209,7 @@ impl Daemon {
             standby_program: options.standby_program,
             receivers,
             certificate_until_wall_ms,
-            problems,
+            problems: problems.clone(),
             monitor: monitor.clone(),
             group_loads,
             images,
@@ -224,7 +227,8 @@ impl Daemon {
 
         await_own_upgrade(&store).await;
         let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
-        Ok(Daemon { store, actors, hosts, monitor, links: options.links, stop, api_task, recorder })
+        let links = options.links;
+        Ok(Daemon { store, actors, hosts, monitor, problems, links, stop, api_task, recorder })
     }
 
     /// Returns the node's actors, for tests.

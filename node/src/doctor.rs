@@ -6,6 +6,7 @@ mod cluster;
 mod devices;
 mod disk;
 mod file_systems;
+mod guest_limits;
 mod hosts;
 mod identity;
 mod migration;
@@ -25,6 +26,7 @@ use std::{path::Path, time::Duration};
 use cli::{CheckStatus, Finding};
 use client::Client;
 
+pub(crate) use guest_limits::check as check_guest_limits;
 pub(crate) use hosts::{LIBVIRT_SOCKETS, SYSTEM_LIBVIRT};
 pub use ports::running_version;
 
@@ -42,8 +44,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     let config = match Config::read(file) {
         Ok(config) => config.with_cluster_pools(),
         Err(error) => {
-            let remedy = "fix the file, or name another with --config FILE; `novacron config check` lists all problems";
-            let mut findings = vec![Finding::bad("config", error.to_string(), remedy)];
+            let mut findings = vec![invalid_config(error.to_string())];
             findings.extend(check_cluster(client).await);
             return findings;
         }
@@ -64,18 +65,44 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     findings.extend(networks::check(&config).await);
     findings.extend(power::check(&config, client.as_ref().ok()).await);
     findings.extend(ceph::check(&config).await);
+    if let Ok(client) = &client {
+        let mut own = cluster::list_hosts(client).await;
+        own.retain(|host| config.host.iter().any(|section| *section.name.get_ref() == host.name));
+        findings.extend(own.iter().filter_map(guest_limits::check));
+    }
     let programs = Programs::of(&config);
+    findings.extend(check_hypervisors(config).await);
+    findings.extend(check_cluster_from(client, programs).await);
+    findings
+}
+
+/// Runs the checks that concern one host of this machine.
+pub(crate) async fn check_host(file: &Path, name: &str) -> Vec<Finding> {
+    let mut config = match Config::read(file) {
+        Ok(config) => config.with_cluster_pools(),
+        Err(error) => return vec![invalid_config(error.to_string())],
+    };
+    config.host.retain(|host| host.name.get_ref() == name);
+
+    let (migration, networks) = tokio::join!(migration::check(&config), networks::check(&config));
+    [check_hypervisors(config).await, migration, networks].concat()
+}
+
+async fn check_hypervisors(config: Config) -> Vec<Finding> {
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {
         let found = config.host.iter().flat_map(|host| hosts::check_host(&config, host));
         found.collect::<Vec<_>>()
     });
     match tokio::time::timeout(HOST_CHECK_TIMEOUT, hosts).await {
-        Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
-        Err(_) => findings.push(hosts_timed_out()),
+        Ok(hosts) => hosts.unwrap_or_default(),
+        Err(_) => vec![hosts_timed_out()],
     }
-    findings.extend(check_cluster_from(client, programs).await);
-    findings
+}
+
+fn invalid_config(error: String) -> Finding {
+    let remedy = "fix the file, or name another with --config FILE; `novacron config check` lists all problems";
+    Finding::bad("config", error, remedy)
 }
 
 /// Runs the checks of the cluster, which also work on a machine that is not a node.

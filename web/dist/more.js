@@ -2758,6 +2758,7 @@ var SIGNALS = {
   "host-memory-pressure-percent": { "of": "host", "value": "how much of the last minute some task on the host waited for memory, in percent" },
   "host-network-problem": { "of": "host", "value": "1 for a host whose novacron-net is down or cannot apply its plan, else 0; only for reachable hosts with networks" },
   "host-power-failed": { "of": "host", "value": "1 for a host that did not power off or wake, or whose wake program failed its test, else 0; only for hosts with a power program" },
+  "host-problems": { "of": "host", "value": "number of the host's background steps that keep failing" },
   "host-return-held-up": { "of": "VM", "value": "1 for the machine of a rented host that is being returned while none of its VMs migrates, else 0" },
   "host-up": { "of": "host", "value": "1 for a host of your own that holds its lease, 0 for one that is lost" },
   "losable-voters": { "of": "cluster", "value": "how many more voters can fail before the quorum is lost; only in clusters of three nodes or more" },
@@ -2787,6 +2788,7 @@ var SIGNALS = {
   "vm-group-short": { "of": "VM group", "value": "the group's desired count minus its healthy VMs; those on unreachable hosts count as healthy" },
   "vm-memory-percent": { "of": "VM", "value": "usage of the guest's memory without caches, in percent; only for guests with a balloon driver" },
   "vm-misplaced": { "of": "VM", "value": "1 for a VM whose host, or a place with a copy of its disks, breaks its `--where`, `--attested` or `--latency`, else 0; only for VMs with such rules" },
+  "vm-problem": { "of": "VM", "value": "1 for a VM for which a background step keeps failing, such as the merge of its disk layers" },
   "vm-replica-overdue": { "of": "VM", "value": "1 for a VM whose replica is missing, unreachable or older than its policy allows, else 0; only for VMs that need one" },
   "vm-running": { "of": "VM", "value": "1 for a VM whose guest is running, 0 for any other" },
   "vm-tunnel-down": { "of": "VM", "value": "1 for a running rented VM that is cut off from its network, 0 for one that is on it" },
@@ -7177,6 +7179,7 @@ var TOPICS = /* @__PURE__ */ new Map([
   ["host-memory-pressure-percent", "docs/operations/balancing.md#a-lack-of-memory-or-disk"],
   ["host-network-problem", "docs/operations/troubleshooting.md#networks"],
   ["host-power-failed", "docs/clouds/power.md#when-it-fails"],
+  ["host-problems", "docs/operations/alerts.md#failing-tasks"],
   ["host-return-held-up", "docs/clouds/rented-hosts.md#return-it"],
   ["host-up", "docs/protection/high-availability.md#what-happens-when-a-host-is-lost"],
   ["losable-voters", "docs/operations/troubleshooting.md#commands-and-nodes"],
@@ -7206,6 +7209,7 @@ var TOPICS = /* @__PURE__ */ new Map([
   ["vm-group-short", "docs/vms/vm-groups.md#the-number-of-vms"],
   ["vm-memory-percent", "docs/operations/monitoring.md#memory-that-a-guest-needs"],
   ["vm-misplaced", "docs/clouds/places.md"],
+  ["vm-problem", "docs/operations/alerts.md#failing-tasks"],
   ["vm-replica-overdue", "docs/protection/replicas.md"],
   ["vm-running", "docs/operations/troubleshooting.md#vms"],
   ["vm-tunnel-down", "docs/clouds/networks.md#if-the-nic-is-down"],
@@ -10902,6 +10906,12 @@ function Notes({ notes, edit: edit2 }) {
   ] });
 }
 
+// src/ui/problems.tsx
+function Problems3({ path: path15 }) {
+  const problems2 = useFetch(path15, { kinds: ["node", "alert"] }).value?.problems ?? [];
+  return a($, { children: problems2.map((problem) => a("p", { class: "message", children: linkedMessage(problem) }, problem)) });
+}
+
 // src/pages/hosts/balancing.tsx
 var t97 = text2.balancing;
 var POLL_MS8 = 6e4;
@@ -11207,6 +11217,7 @@ function HostPage({ names: [name2 = "", part] }) {
     ] }),
     t103.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t103.meaning[state3] }),
     host.powerFailure && a("p", { class: "message", children: linkedMessage(host.powerFailure) }),
+    a(Problems3, { path: urlPath`/v1/hosts/${name2}` }),
     !isZone(host) && a(Tabs, { label: name2, base: urlPath`/hosts/${name2}`, tabs: Object.entries(t103.parts), current: tab }),
     tab === "balancing" ? a(Balancing, { host: name2 }) : a(Summary3, { host, guests })
   ] });
@@ -13849,6 +13860,7 @@ function VmPage({ names: [project2 = "", name2 = "", part = "summary"] }) {
       ] })
     ] }),
     vm.message && a("p", { class: "message", children: linkedMessage(vm.message) }),
+    a(Problems3, { path: urlPath`/v1/projects/${vm.project}/vms/${vm.id}` }),
     vmState(vm) === "suspended" && a("p", { class: "message fine", children: text2.suspension.suspended }),
     vm.membership?.message && a("p", { class: "message", children: linkedMessage(vm.membership.message) }),
     vm.misplacement && a("p", { class: "message", children: t150.misplaced(vm.misplacement) }),

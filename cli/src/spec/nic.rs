@@ -14,7 +14,7 @@ use crate::{exit::Exit, unit::parse_mbit};
 const NONE: &str = "none";
 
 /// Parses `NETWORK[,OPTION=VALUE]…`. The cluster checks the network's name.
-pub(super) fn parse(text: &str) -> Result<v1::Nic, String> {
+pub(crate) fn parse(text: &str) -> Result<v1::Nic, String> {
     let mut parts = text.split(',').peekable();
     let mut nic = on(parts.next().unwrap_or_default());
     if nic.network.starts_with("bridge:") {

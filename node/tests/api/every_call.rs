@@ -523,6 +523,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("AdoptVm", json!({"host": "host-0001", "domain": "legacy", "acceptLosses": true}), 200),
         // The adopted VM cannot migrate, and would block the drain below.
         ("DeleteVm", json!({"project": "default", "vm": "legacy"}), 200),
+        ("ExamineHost", json!({"host": "host-0001"}), 200),
         ("ListHostDevices", json!({"host": "host-0001"}), 200),
         ("MarkDeviceCleaned", json!({"host": "host-0001", "address": "none"}), 404),
         ("ListOrphans", json!({"host": "host-0001"}), 200),

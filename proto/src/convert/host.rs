@@ -77,6 +77,7 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         machine_types: host.cpus().machine_types.iter().cloned().collect(),
         lowers_baseline: state.baseline_loss(host).into_iter().cloned().collect(),
         far: state.far_of(host).is_some(),
+        problems: state.host_problems(host).map(|problem| problem.message.clone()).collect(),
     }
 }
 

@@ -100,6 +100,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         cloned_from: vm.origin.map(|origin| cloned_from(state, origin)),
         hidden: Vec::new(),
         predecessors: Vec::new(),
+        problems: texts(state.vm_problems(vm).map(|problem| &problem.message)),
         suspended: vm.wake.is_some() && vm.rollback.is_none(),
         effective_disk_limits: host.and_then(|host| disk_limits(state.rate_limits(vm, host).disks)),
         user_data_sha256: match vm.spec.user_data.as_bytes() {

@@ -149,6 +149,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "UpdateHost": ("PATCH", "/v1/hosts/{host}", True, True),
     "ConfirmHostDead": ("POST", "/v1/hosts/{host}:confirmDead", True, True),
     "ListForeignVms": ("GET", "/v1/hosts/{host}/foreign", False, False),
+    "ExamineHost": ("GET", "/v1/hosts/{host}:examine", False, False),
     "ListHostDevices": ("GET", "/v1/hosts/{host}/devices", False, False),
     "MarkDeviceCleaned": ("POST", "/v1/hosts/{host}/devices:markCleaned", True, False),
     "ListOrphans": ("GET", "/v1/hosts/{host}/orphans", False, False),
@@ -940,6 +941,10 @@ class Event(TypedDict, total=False):
     changes: list[Change]
 
 
+class ExamineHostResponse(TypedDict, total=False):
+    findings: list[Finding]
+
+
 class ExplainVmResponse(TypedDict, total=False):
     message: str
     hosts: list[HostVerdict]
@@ -962,6 +967,13 @@ class FieldChange(TypedDict, total=False):
 class FieldViolation(TypedDict, total=False):
     field: str
     description: str
+
+
+class Finding(TypedDict, total=False):
+    check: str
+    verdict: str
+    found: str
+    remedy: str
 
 
 class FinishDeviceSignInResponse(TypedDict, total=False):
@@ -1062,6 +1074,7 @@ class Host(TypedDict, total=False):
     far: bool
     physicalCpuMillicores: int | str
     physicalMemoryMib: int | str
+    problems: list[str]
 
 
 class HostDevice(TypedDict, total=False):
@@ -2515,6 +2528,7 @@ class Vm(TypedDict, total=False):
     effectiveDiskLimits: DiskLimits | None
     tunnel: Tunnel | None
     suspended: bool
+    problems: list[str]
 
 
 class VmCounts(TypedDict, total=False):
@@ -2695,6 +2709,7 @@ class VmUsage(TypedDict, total=False):
     diskWrittenBytes: int | str
     networkReceivedBytes: int | str
     networkSentBytes: int | str
+    diskLayers: int | None
 
 
 class Volume(TypedDict, total=False):
@@ -3308,6 +3323,10 @@ class Methods:
     def list_foreign_vms(self, *, host: str) -> ListForeignVmsResponse:
         """Lists the VMs on a host that do not belong to the cluster."""
         return cast(ListForeignVmsResponse, self.call("ListForeignVms", {"host": host}))
+
+    def examine_host(self, *, host: str) -> ExamineHostResponse:
+        """Has a host's node check its machine as `novacron doctor` does, and compare the kernel's limits with the guests that would fit. It changes nothing. Checks that pass are combined."""
+        return cast(ExamineHostResponse, self.call("ExamineHost", {"host": host}))
 
     def list_host_devices(self, *, host: str) -> ListHostDevicesResponse:
         """Lists a host's devices, offered or not, and says why a guest cannot get one."""

@@ -1904,6 +1904,9 @@ export interface components {
             /** Format: uint64 */
             revision: string;
         };
+        ExamineHostResponse: {
+            findings?: components["schemas"]["Finding"][];
+        };
         ExplainVmResponse: {
             /** @description If the VM may be rented: the budgets that apply to it, that of its project first. */
             budgets?: components["schemas"]["Budget"][];
@@ -1945,6 +1948,17 @@ export interface components {
             description: string;
             /** @description Its path, such as spec.disks[0].size_mib. */
             field: string;
+        };
+        /** @description The result of one check. */
+        Finding: {
+            /** @description The check's name, such as host.h1.limits. */
+            check: string;
+            /** @description The observation. */
+            found: string;
+            /** @description The next step for an admin; empty if none is needed. */
+            remedy?: string;
+            /** @description good, skipped, warning or bad. */
+            verdict: string;
         };
         FinishDeviceSignInRequest: {
             ticket?: string;
@@ -2220,6 +2234,8 @@ export interface components {
             readonly powerFailure?: string;
             /** @description Why it was woken, or why it did not fall asleep or has not yet. */
             readonly powerReason?: string;
+            /** @description The background steps on it that keep failing, each with its last error. Those for one VM are in Vm.problems. */
+            readonly problems?: string[];
             /**
              * @description open, cordoned, draining or drained. cordoned: it gets no new VMs. draining: its VMs are migrated away as well. drained: no VM is left on it.
              * @enum {string}
@@ -3485,11 +3501,11 @@ export interface components {
         };
         /** @description A lasting failure of a node's background work. */
         NodeProblem: {
-            /** @description audit_receiver or task. */
+            /** @description audit_receiver, task, host or vm. */
             kind?: string;
             /** @description The last failure. */
             message?: string;
-            /** @description The name of the receiver or the task. */
+            /** @description The name of the receiver, the task or the host; for a VM, `PROJECT/NAME`. */
             name?: string;
             /** @description The next step for an admin. */
             remedy?: string;
@@ -6429,6 +6445,8 @@ export interface components {
             power?: "running" | "paused" | "stopped";
             /** @description The ids of the VMs whose guest it continues: the first one of which it is a restore, and the one that its migration to or from a cloud has left behind, while that is kept. Only in GetVm. */
             readonly predecessors?: string[];
+            /** @description The background steps for it that keep failing on its host, each with its last error. */
+            readonly problems?: string[];
             /** @description The project it belongs to. */
             project: string;
             /** @description The machine that is rented for it, if its host is a zone of a provider. */
@@ -6917,6 +6935,11 @@ export interface components {
         VmUsage: {
             /** Format: uint64 */
             cpuNs?: string;
+            /**
+             * Format: uint32
+             * @description The most layers that one of its disks has. Snapshots add layers, and its host merges those that are no longer needed. Absent if its host does not count them.
+             */
+            diskLayers?: number;
             /** Format: uint64 */
             diskReadBytes?: string;
             /** Format: uint64 */
@@ -7244,11 +7267,13 @@ export type DismissAdviceRequest = components['schemas']['DismissAdviceRequest']
 export type DrainRow = components['schemas']['DrainRow'];
 export type EstimateMigrationRequest = components['schemas']['EstimateMigrationRequest'];
 export type Event = components['schemas']['Event'];
+export type ExamineHostResponse = components['schemas']['ExamineHostResponse'];
 export type ExplainVmResponse = components['schemas']['ExplainVmResponse'];
 export type FailOverStandbyRequest = components['schemas']['FailOverStandbyRequest'];
 export type Far = components['schemas']['Far'];
 export type FieldChange = components['schemas']['FieldChange'];
 export type FieldViolation = components['schemas']['FieldViolation'];
+export type Finding = components['schemas']['Finding'];
 export type FinishDeviceSignInRequest = components['schemas']['FinishDeviceSignInRequest'];
 export type FinishDeviceSignInResponse = components['schemas']['FinishDeviceSignInResponse'];
 export type FinishSignInRequest = components['schemas']['FinishSignInRequest'];

@@ -1,5 +1,6 @@
 //! Hosts.
 
+mod check;
 mod columns;
 mod devices;
 mod drain;
@@ -184,6 +185,12 @@ pub enum HostVerb {
         #[arg(long, value_name = "TEXT")]
         description: String,
     },
+    /// Prove hosts with a tiny built-in guest.
+    ///
+    /// On each host the guest boots, gets snapshots and a volume, is backed up and restored, sends packets, and migrates
+    /// to each other host and back. Nothing is downloaded. All that the check creates is in the project `canary`, and is
+    /// deleted at the end, also after Ctrl-C.
+    Check(check::Check),
     /// Check whether the drivers of hosts respond, and how fast.
     Probe {
         /// Names or ids of hosts. Default: all reachable hosts.
@@ -314,6 +321,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let outcome = change!(session, HostsClient, update_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
+        HostVerb::Check(options) => Box::pin(check::run(session, options)).await,
         HostVerb::Probe { names, class } => probe(session, names, class).await,
         HostVerb::ConfirmDead { name } => {
             let what = format!("host {name} confirmed dead");

@@ -22,7 +22,7 @@ use crate::{
     output::{self, Column, at, column, number, showing, wide, yes_no},
     progress::TransferBar,
     source::{
-        LocalFile, Source,
+        LocalFile, Source, canary,
         catalogue::{self, Mirrors, PublishedImage},
         checksum::{Algorithm, Checksum, file_name},
         download, is_url,
@@ -110,7 +110,7 @@ pub struct Create {
     #[command(flatten)]
     owner: Owner,
     /// A well-known image, such as debian:13. It is downloaded from the distribution's server and verified with the
-    /// checksum published there. `image catalogue` lists all.
+    /// checksum published there. `image catalogue` lists all. `canary` is the tiny built-in guest for canaries.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["disk", "qcow2", "raw", "kernel", "initrd"])]
     from: Option<String>,
     #[command(flatten)]
@@ -311,6 +311,14 @@ async fn create(session: &Session, options: Create) -> Result<(String, v1::Outco
         sums,
     } = options;
     let (project, os) = (owner.project, os.unwrap_or_default());
+    if from.as_deref() == Some(canary::NAME) {
+        let name = name.unwrap_or_else(|| canary::NAME.to_owned());
+        let origin = canary::ORIGIN.to_owned();
+        let request =
+            v1::CreateImageRequest { project, name: name.clone(), origin, ..Default::default() };
+        return Ok((name, upload_and_create(session, request, &[canary::disk().await?]).await?));
+    }
+
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
     let name = name.or(published.as_ref().map(PublishedImage::default_name)).unwrap_or_default();
     if let Some(vm) = from_vm {
@@ -348,6 +356,16 @@ pub(crate) async fn upload_and_create(
     request: v1::CreateImageRequest,
     files: &[LocalFile],
 ) -> Result<v1::Outcome> {
+    let request = upload(session, request, files).await?;
+    change!(session, ImagesClient, create_image, request).await
+}
+
+/// Uploads files, and adds them to the request.
+pub(crate) async fn upload(
+    session: &Session,
+    request: v1::CreateImageRequest,
+    files: &[LocalFile],
+) -> Result<v1::CreateImageRequest> {
     let holder = if files.is_empty() {
         String::new()
     } else {
@@ -362,8 +380,7 @@ pub(crate) async fn upload_and_create(
         sha256: file.upload.sha256.clone(),
         size_bytes: file.upload.size_bytes,
     });
-    let request = v1::CreateImageRequest { files: files.collect(), holder, ..request };
-    change!(session, ImagesClient, create_image, request).await
+    Ok(v1::CreateImageRequest { files: files.collect(), holder, ..request })
 }
 
 pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {

@@ -49,7 +49,7 @@ use crate::{
     Session, all_pages, call, change,
     exit::{Exit, exit_code},
     manifest, metrics,
-    output::{self, Column, Format, bytes, column, number, plain},
+    output::{self, Column, Format, at, bytes, column, number, plain, wide},
     spec::network_config,
 };
 
@@ -63,6 +63,7 @@ const USAGE_COLUMNS: &[Column] = &[
     column("WRITTEN", |row| bytes(row, "diskWrittenBytes")),
     column("NETWORK IN", |row| bytes(row, "networkReceivedBytes")),
     column("OUT", |row| bytes(row, "networkSentBytes")),
+    wide("DISK LAYERS", |row| at(row, "diskLayers")),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
@@ -83,6 +84,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
                 session.output.row(&vm, &columns::columns_of(&vm))?;
                 session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
+                listing::warn_of_problems(session, &vm);
                 Ok(())
             })
         }

@@ -18,6 +18,7 @@ import { Heading } from "../../ui/heading";
 import { MenuButton } from "../../ui/menu";
 import { Meter } from "../../ui/meter";
 import { Notes } from "../../ui/notes";
+import { Problems } from "../../ui/problems";
 import { State } from "../../ui/state";
 import { Table } from "../../ui/table";
 import { Tabs } from "../../ui/tabs";
@@ -52,6 +53,7 @@ export function HostPage({ names: [name = "", part] }: PageProps) {
       </Heading>
       {t.meaning[state] && <p class={`message ${state === "drained" || !isAwake(host) ? "fine" : ""}`}>{t.meaning[state]}</p>}
       {host.powerFailure && <p class="message">{linkedMessage(host.powerFailure)}</p>}
+      <Problems path={urlPath`/v1/hosts/${name}`} />
       {!isZone(host) && <Tabs label={name} base={urlPath`/hosts/${name}`} tabs={Object.entries(t.parts)} current={tab} />}
       {tab === "balancing" ? <Balancing host={name} /> : <Summary host={host} guests={guests} />}
     </>

@@ -17,6 +17,7 @@ import { useFetch } from "../../ui/fetch";
 import { Heading } from "../../ui/heading";
 import { HostName } from "../../ui/host-name";
 import { MenuButton } from "../../ui/menu";
+import { Problems } from "../../ui/problems";
 import { State, vmState } from "../../ui/state";
 import { Tabs } from "../../ui/tabs";
 import { groupPage } from "../groups/data";
@@ -62,6 +63,7 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
         </span>
       </Heading>
       {vm.message && <p class="message">{linkedMessage(vm.message)}</p>}
+      <Problems path={urlPath`/v1/projects/${vm.project}/vms/${vm.id}`} />
       {vmState(vm) === "suspended" && <p class="message fine">{text.suspension.suspended}</p>}
       {vm.membership?.message && <p class="message">{linkedMessage(vm.membership.message)}</p>}
       {vm.misplacement && <p class="message">{t.misplaced(vm.misplacement)}</p>}

@@ -4,7 +4,7 @@ use client::v1;
 
 use crate::{Session, output::plain};
 
-/// Warns of the problems that a host has with its power or networks.
+/// Warns of the problems that a host has with its power, its networks or its background work.
 pub(super) fn warn(session: &Session, host: &v1::Host) {
     let name = &host.name;
     if !host.power_failure.is_empty() {
@@ -12,6 +12,9 @@ pub(super) fn warn(session: &Session, host: &v1::Host) {
     }
     if !host.network_problem.is_empty() {
         session.hint(&format!("warning: host {name}: {}", plain(&host.network_problem)));
+    }
+    for problem in &host.problems {
+        session.hint(&format!("warning: host {name}: {}", plain(problem)));
     }
     if !host.unreachable_peers.is_empty() {
         let peers: Vec<_> = host.unreachable_peers.iter().map(|peer| peer.host.as_str()).collect();

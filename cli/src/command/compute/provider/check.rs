@@ -8,22 +8,19 @@ mod plan;
 mod redact;
 mod report;
 mod trial;
-mod wait;
 
 use std::{path::PathBuf, time::Duration};
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
-use tokio::{
-    signal::unix::{Signal, SignalKind, signal},
-    time::Instant,
-};
+use tokio::time::Instant;
 
 use crate::{
     Exit, Session,
     command::compute::vm::Project,
     confirm,
     output::{Format, count},
+    signals::Signals,
     when,
 };
 use plan::Plan;
@@ -173,26 +170,4 @@ async fn ask(plan: &Plan) -> Result<()> {
 
     ensure!(confirm::prompt("Rent the machine?").await?, "nothing was rented");
     Ok(())
-}
-
-/// The signals that ask the command to end.
-struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
-impl Signals {
-    fn catch() -> Result<Signals> {
-        Ok(Signals {
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
-        })
-    }
-
-    async fn next(&mut self) {
-        tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
-        }
-    }
 }

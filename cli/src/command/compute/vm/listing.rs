@@ -107,7 +107,15 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
         columns.sort_by_key(|column| column.header == "MESSAGE");
     }
     show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, &columns))?;
+    vms.iter().for_each(|vm| warn_of_problems(session, vm));
     if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
+}
+
+/// Warns of the background steps for a VM that keep failing.
+pub(super) fn warn_of_problems(session: &Session, vm: &v1::Vm) {
+    for problem in &vm.problems {
+        session.hint(&format!("warning: VM {}: {}", vm.name, crate::output::plain(problem)));
+    }
 }
 
 /// Prints changes to the listed VMs, and to VMs that match the filter later.

@@ -1,6 +1,7 @@
 //! Hosts.
 
 mod devices;
+mod examine;
 mod orphans;
 mod power;
 
@@ -180,6 +181,20 @@ impl Hosts for Api {
                 Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
             }
             HostLocation::Remote(node) => forward!(node, HostsClient, list_foreign_vms, request),
+        }
+    }
+
+    async fn examine_host(
+        &self,
+        request: Request<v1::ExamineHostRequest>,
+    ) -> Reply<v1::ExamineHostResponse> {
+        let view = self.view(None).await?;
+        let row = find_host(&view, &request.get_ref().host)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(_) => Ok(Response::new(
+                examine::run(view.full_state()?, row, self.config_file.as_deref()).await,
+            )),
+            HostLocation::Remote(node) => forward!(node, HostsClient, examine_host, request),
         }
     }
 

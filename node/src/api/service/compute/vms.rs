@@ -252,9 +252,12 @@ impl Vms for Api {
         let Some(instance) = instance else { return Ok(Response::new(v1::VmUsage::default())) };
         match self.locate_host(&view, network_host(instance)?, request.metadata())? {
             HostLocation::Local(host) => {
-                let usage = match view.tunnelled_guest(instance.vm, &host) {
-                    Some(rented) => call_driver(rented.refresh()).await?,
-                    None => call_driver(host.driver.usage(instance.vm)).await?,
+                let (usage, disk_layers) = match view.tunnelled_guest(instance.vm, &host) {
+                    Some(rented) => (call_driver(rented.refresh()).await?, None),
+                    None => (
+                        call_driver(host.driver.usage(instance.vm)).await?,
+                        call_driver(host.driver.layers(instance.vm)).await.ok(),
+                    ),
                 };
                 Ok(Response::new(v1::VmUsage {
                     cpu_ns: usage.cpu_ns,
@@ -263,6 +266,7 @@ impl Vms for Api {
                     disk_written_bytes: usage.disk_written_bytes,
                     network_received_bytes: usage.network_received_bytes,
                     network_sent_bytes: usage.network_sent_bytes,
+                    disk_layers,
                 }))
             }
             HostLocation::Remote(node) => forward!(node, VmsClient, get_vm_usage, request),

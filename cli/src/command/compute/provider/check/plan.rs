@@ -4,24 +4,24 @@ use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::{Result, bail};
 use client::v1::{
-    self, clusters_client::ClustersClient, images_client::ImagesClient,
-    projects_client::ProjectsClient, providers_client::ProvidersClient, vms_client::VmsClient,
+    self, images_client::ImagesClient, projects_client::ProjectsClient,
+    providers_client::ProvidersClient, vms_client::VmsClient,
 };
 use domain::rental::format_micros;
-use jiff::{Timestamp, fmt::rfc2822::DateTimeParser};
 use tokio::time::Instant;
 use tonic::Code;
 
 use super::{
     Check, LIFETIME, guest, nesting,
     report::{Observation, Report, Step, Summary},
-    wait::Wait,
 };
 use crate::{
     Exit, Session, call,
     command::compute::provider,
     output::{count, plain},
     spec::nic,
+    wait::Wait,
+    when,
 };
 
 /// Enough for the distributions' cloud images.
@@ -112,17 +112,9 @@ impl Plan {
     }
 }
 
-/// Returns the end of a VM that is created now. A node's clock counts, since this machine's may be ahead by hours.
+/// Returns the end of a VM that is created now.
 pub(super) async fn end_of_vm(session: &Session) -> Result<String, client::Error> {
-    let call = session.client.call(v1::GetVersionRequest {}, async |channel, request| {
-        let response = ClustersClient::new(channel).get_version(request).await?;
-        let date = response.metadata().get("date").and_then(|date| date.to_str().ok());
-        let time = date.and_then(|date| DateTimeParser::new().parse_timestamp(date).ok());
-        Ok(tonic::Response::new(time))
-    });
-
-    let now = call.await?.unwrap_or_else(Timestamp::now);
-    Ok(format!("{:.0}", now + LIFETIME))
+    Ok(format!("{:.0}", when::cluster_time(session).await? + LIFETIME))
 }
 
 /// Runs the free checks. Returns `None` if one has failed.

@@ -11,9 +11,8 @@ use super::{
     nesting::Answer,
     plan::{Plan, end_of_vm, join_distinct},
     report::{Observation, Report, Step},
-    wait::Wait,
 };
-use crate::{Session, call};
+use crate::{Session, call, wait::Wait};
 
 /// The end of the VM's lifetime that is kept for its deletion.
 const CLEANUP_TIME: Duration = Duration::from_secs(2 * 60);

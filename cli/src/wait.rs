@@ -9,18 +9,18 @@ const INTERVAL_MIN: Duration = Duration::from_millis(200);
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 
 /// A wait in progress.
-pub(super) struct Wait {
+pub(crate) struct Wait {
     started: Instant,
     limit: Duration,
 }
 
 impl Wait {
-    pub(super) fn start(limit: Duration) -> Wait {
+    pub(crate) fn start(limit: Duration) -> Wait {
         Wait { started: Instant::now(), limit }
     }
 
     /// Sleeps until the next attempt. Returns false if the limit has passed.
-    pub(super) async fn pause(&self) -> bool {
+    pub(crate) async fn pause(&self) -> bool {
         let waited = self.started.elapsed();
         let left = self.limit.saturating_sub(waited);
         if left.is_zero() {
