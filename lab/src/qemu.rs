@@ -29,6 +29,8 @@ const RECORDS: &str = "/var/log/libvirt/witness";
 ///
 /// A guest with `g.unaligned=1` or a CD drive gets 8 KiB more memory. Without KVM, QEMU 7.2 misses some writes during a
 /// migration if the size is a multiple of 256 KiB: it then clears dirty bits by words, and does not reset the CPU's TLB.
+///
+/// If a test has put `preload.so` there, each guest's QEMU loads that library.
 const SCRIPT: &str = r#"#!/bin/sh
 before= vm= ledger= unaligned= bytes=
 for word; do
@@ -59,6 +61,7 @@ if [ -n "$ledger" ]; then
         -blockdev "driver=file,node-name=ledger,filename=@LEDGERS@/$vm,locking=off" \
         -device virtio-blk-pci,drive=ledger,serial=ledger,bus=pcie.0,addr=0x10,share-rw=on
 fi
+[ ! -e /etc/libvirt/preload.so ] || export LD_PRELOAD=/etc/libvirt/preload.so
 exec "@REAL@" -trace vm_state_notify -D "@RECORDS@/$vm.$$.$(date +%s%N)" "$@"
 "#;
 

@@ -1,5 +1,7 @@
 //! Faults of a host's hypervisor: its libvirtd, its guests and its driver.
 
+use std::path::Path;
+
 use anyhow::{Context, Result};
 use eventually::Wait;
 use rustix::{
@@ -17,6 +19,43 @@ impl Cluster {
     /// If the host has no libvirtd.
     pub fn kill_libvirtd(&self, node: usize) -> Result<()> {
         self.hypervisor(node)?.kill_daemon()
+    }
+
+    /// Makes the QEMU of a host's later guests load a library.
+    ///
+    /// # Errors
+    /// If the host has no libvirtd, or the library cannot be copied.
+    pub fn preload_into_qemu(&self, node: usize, library: &Path) -> Result<()> {
+        std::fs::copy(library, self.hypervisor(node)?.directory().join("etc/preload.so"))?;
+        Ok(())
+    }
+
+    /// Returns what the QEMU processes of a host have printed.
+    #[must_use]
+    pub fn qemu_logs(&self, node: usize) -> String {
+        let directory =
+            self.hypervisor(node).map(|hypervisor| hypervisor.directory().join("log/qemu"));
+        let files = directory
+            .ok()
+            .and_then(|directory| directory.read_dir().ok())
+            .into_iter()
+            .flatten()
+            .flatten();
+        files.filter_map(|file| std::fs::read_to_string(file.path()).ok()).collect()
+    }
+
+    /// Changes what a host's libvirtd has learnt about QEMU and the CPU, and restarts libvirtd.
+    ///
+    /// # Errors
+    /// If the host has no libvirtd, or that has not probed QEMU yet.
+    pub fn edit_qemu_capabilities(&self, node: usize, edit: impl Fn(&str) -> String) -> Result<()> {
+        for file in
+            std::fs::read_dir(self.hypervisor(node)?.directory().join("cache/qemu/capabilities"))?
+        {
+            let file = file?.path();
+            std::fs::write(&file, edit(&std::fs::read_to_string(&file)?))?;
+        }
+        self.kill_libvirtd(node)
     }
 
     /// Blocks a host's libvirtd when it starts a network, as a hanging hook script would. Only the call for a guest's
