@@ -173,8 +173,10 @@ async fn guest_survives_renewals_of_the_migration_key() {
             Err("it has not booted")
         }
     });
+
+    // GnuTLS ends a session that renews its key more than 8 times in a second.
     for _ in 0..4 {
-        run(&cluster, "vm migrate db");
+        run(&cluster, "vm migrate db --bandwidth 16");
     }
 
     assert!(run(&cluster, "vm get db").contains(" running "));
