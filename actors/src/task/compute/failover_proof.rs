@@ -6,7 +6,10 @@ use std::time::Duration;
 use domain::{State, host::Fencing, id::HostId};
 use guard::FencingLevel;
 
-use crate::{context::NodeContext, periodic::PeriodicTask};
+use crate::{
+    context::{LocalHost, NodeContext},
+    periodic::PeriodicTask,
+};
 
 #[derive(Default)]
 pub(crate) struct FailoverProof;
@@ -21,8 +24,13 @@ impl PeriodicTask for FailoverProof {
 
         for host in &context.hosts {
             let has_agent = context.fencing_agents.iter().any(|agent| agent.host == host.name);
-            let gap = missing_watchdog(state, host.id).filter(|_| !has_agent);
-            let gap = gap.filter(|_| state.instances_on(host.id).any(|instance| instance.guarded));
+            let needs_guard =
+                !has_agent && state.instances_on(host.id).any(|instance| instance.guarded);
+            let gap = if needs_guard {
+                broken_guard(state, host).or_else(|| missing_watchdog(state, host.id))
+            } else {
+                None
+            };
 
             let step = context.problems.host(host, "fail its VMs over if it is lost");
             step.report(gap.map_or(Ok(()), Err));
@@ -30,7 +38,20 @@ impl PeriodicTask for FailoverProof {
     }
 }
 
-/// Says why a host's guard is no proof, and how to mend that. `None` if it is one, or if the host has no guard.
+/// Returns the remedy for a guard that is configured, but takes no deadlines. A far host's guard gets none.
+fn broken_guard(state: &State, host: &LocalHost) -> Option<String> {
+    let row = state.hosts.get(&host.id)?;
+    if host.guard.is_none() || state.is_far(row.node) || row.fencing() != Fencing::None {
+        return None;
+    }
+
+    let name = &row.name;
+    Some(format!(
+        "its guard does not work; run `systemctl restart novacron-guard@{name}` there, and then `novacron doctor`"
+    ))
+}
+
+/// Says why a host's working guard cannot fence it, with the remedy. `None` if it can, or if the host has none.
 #[must_use]
 pub fn missing_watchdog(state: &State, host: HostId) -> Option<String> {
     let name = &state.hosts.get(&host).filter(|row| row.fencing() == Fencing::Guard)?.name;
