@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use crate::{
     harness::{programs, start},
+    sites::remote::run,
     ticking_guest::can_run,
 };
 
@@ -121,9 +122,14 @@ async fn interrupted_check_leaves_nothing() {
     }
     let cluster = two_hosts().await;
 
-    for (step, delay_ms) in
-        [("boot", 0), ("boot", 400), ("snapshots", 300), ("backup", 200), ("migration.h2", 700)]
-    {
+    for (step, delay_ms) in [
+        ("boot", 0),
+        ("boot", 400),
+        ("snapshots", 300),
+        ("backup", 200),
+        ("migration.h2", 700),
+        ("cleanup", 0),
+    ] {
         let mut child = spawn(&cluster, "h1");
         let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
         assert!(progress.any(|line| line == format!("checking: host.h1.{step}")), "{step}");
@@ -138,4 +144,37 @@ async fn interrupted_check_leaves_nothing() {
         assert!(table.contains("all that the check has created is deleted"), "{step}: {table}");
         check_nothing_is_left(&cluster);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_whose_guard_cannot_fence_it_has_a_problem() {
+    if !can_run("a guard that fails") {
+        return;
+    }
+    let options = ClusterOptions::new(1, Hosts::Real, programs());
+    let mut cluster = start(ClusterOptions { fencing: Fencing::Guards, ..options }).await;
+    run(&cluster, "image create tiny --from canary");
+    run(&cluster, "vm create db --image tiny --memory 32 --nic none --failover rebuild");
+
+    let await_problem = |cluster: &Cluster, expected: Option<&str>| {
+        eventually(|| {
+            let status = run(cluster, "cluster status");
+            let problem = status.lines().find(|line| line.starts_with("problem"));
+            match (problem, expected) {
+                (Some(line), Some(text)) if line.contains(text) => Ok(()),
+                (None, None) => Ok(()),
+                _ => Err(status),
+            }
+        });
+    };
+
+    run(&cluster, "setting reset failover-by-guard");
+    await_problem(&cluster, Some("its guard has no watchdog"));
+
+    run(&cluster, "setting set failover-by-guard 1");
+    cluster.kill_guard(0).unwrap();
+    await_problem(&cluster, Some("its guard does not work"));
+
+    cluster.start_guard(0).unwrap();
+    await_problem(&cluster, None);
 }

@@ -82,16 +82,18 @@ pub(super) async fn run(session: &Session, options: Check) -> Result<()> {
             paired.insert(host.id.clone());
         }
 
-        if is_interrupted && !session.output.is_structured() {
-            eprintln!(
-                "\ncleaning up; press Ctrl-C again to leave that to the cluster and the next check"
+        // Only the second signal ends the cleanup, also if the first comes during it.
+        let second_signal = async {
+            if !is_interrupted {
+                signals.next().await;
+                is_interrupted = true;
+            }
+            session.hint(
+                "\ncleaning up; press Ctrl-C again to leave that to the cluster and the next check",
             );
-        }
-        tokio::select! {
-            biased;
-            finding = trial.clean_up() => findings.push(finding),
-            () = signals.next() => is_interrupted = true,
-        }
+            signals.next().await;
+        };
+        findings.push(trial.clean_up(second_signal).await);
         if is_interrupted {
             _ = finding::print(&findings, &session.output);
             bail!(Exit::Interrupted("the check was interrupted".to_owned()));
@@ -152,7 +154,7 @@ async fn choose_store(session: &Session, name: Option<String>) -> Result<Option<
     }
 }
 
-/// Says why a host cannot be checked. That is a failure if the user has asked for this host, or if it is not by choice.
+/// Says why a host cannot be checked. The finding is bad if the user has named the host, or if the host is not ready.
 fn obstacle(host: &v1::Host, is_named: bool) -> Option<Finding> {
     let name = &host.name;
     let (found, remedy) = if host.driver == "simulator" {

@@ -20,8 +20,8 @@ pub(super) type StepResult<T = String> = Result<T, Failure>;
 
 impl Failure {
     pub(super) fn new(found: impl Into<String>) -> Failure {
-        let remedy =
-            "remove the cause, and check again; `journalctl -u novacron` on the host may say more";
+        let remedy = "remove the cause, and check again; details are in the host's \
+                      /var/lib/novacron/drivers/HOST/driver.log and `journalctl -u novacron`";
         Failure { verdict: CheckStatus::Bad, found: found.into(), remedy: remedy.to_owned() }
     }
 
@@ -71,7 +71,8 @@ pub(super) struct Calls<'a> {
 macro_rules! apply {
     ($calls:expr, $client:path, $method:ident, $request:expr) => {
         async {
-            let (calls, mut request) = ($calls, $request);
+            let calls = $calls;
+            let mut request = $request;
             request.mutation = calls.session.client.new_mutation().await?;
 
             let in_flight = calls.in_flight.lock().await;
@@ -89,7 +90,7 @@ impl<'a> Calls<'a> {
         Calls { session, in_flight: Mutex::new(()) }
     }
 
-    /// Waits until no change is on its way. One that is abandoned could arrive after the cleanup.
+    /// Waits until no request is in flight. An abandoned request could arrive after the cleanup.
     pub(super) async fn await_response(&self) {
         drop(self.in_flight.lock().await);
     }

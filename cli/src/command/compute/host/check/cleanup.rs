@@ -11,7 +11,10 @@ use jiff::Timestamp;
 use tonic::Code;
 
 use super::calls::{Calls, PROJECT, StepResult, apply};
-use crate::{all_pages, call, when};
+use crate::{all_pages, call, wait::Wait, when};
+
+pub(super) const REMEDY: &str =
+    "the cluster deletes the VMs when they expire, and a check after that deletes the rest";
 
 /// Returns a name for a check that ends at this time.
 pub(super) fn name_check(end: Timestamp) -> String {
@@ -26,13 +29,14 @@ fn end_of_check(name: &str) -> Option<Timestamp> {
 
 /// Tries each deletion, and returns the first failure.
 pub(super) async fn run(calls: &Calls<'_>, check: &str) -> StepResult {
-    let remedy = "remove the cause; the cluster deletes the VMs at their end, and a check after that deletes the rest";
-    delete_all(calls, check).await.map_err(|failure| failure.with_remedy(remedy))?;
+    delete_all(calls, check).await.map_err(|failure| failure.with_remedy(REMEDY))?;
     Ok("all that the check has created is deleted".to_owned())
 }
 
 async fn delete_all(calls: &Calls<'_>, check: &str) -> StepResult<()> {
-    let (session, project) = (calls.session, || PROJECT.to_owned());
+    let session = calls.session;
+    let project = || PROJECT.to_owned();
+
     let request = v1::GetProjectRequest { project: project(), freshness: None };
     if call!(session, ProjectsClient, get_project, request)
         .await
@@ -99,9 +103,23 @@ async fn delete_vm(calls: &Calls<'_>, vm: v1::Vm) -> StepResult<v1::Outcome> {
         _ = calls.session.client.wait(&vm.operation, calls.session.timeout, |_| {}).await;
     }
 
-    let request =
-        v1::DeleteVmRequest { project: vm.project, vm: vm.id, now: true, ..Default::default() };
-    apply!(calls, VmsClient, delete_vm, request).await
+    let request = v1::DeleteVmRequest {
+        project: vm.project,
+        vm: vm.id.clone(),
+        now: true,
+        ..Default::default()
+    };
+    let deleted = apply!(calls, VmsClient, delete_vm, request).await;
+
+    // A cancelled creation deletes its VM, and the request above is then refused.
+    let wait = Wait::start(calls.session.timeout);
+    loop {
+        match calls.get_vm(&vm.id).await {
+            Err(error) if error.code() == Some(Code::NotFound) => return Ok(v1::Outcome::default()),
+            Ok(vm) if vm.phase == "deleting" && wait.pause().await => {}
+            Ok(_) | Err(_) => return deleted,
+        }
+    }
 }
 
 #[cfg(test)]

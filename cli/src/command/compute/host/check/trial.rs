@@ -26,7 +26,7 @@ const LIFETIME_PER_PEER: Duration = Duration::from_mins(2);
 /// A merge takes a second. A host needs longer to report one that keeps failing.
 const MERGE_TIMEOUT: Duration = Duration::from_mins(3);
 /// How long a request is repeated that may fail for a moment.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 const MEMORY_MIB: u32 = 64;
 const KVM_SIGNATURE: &str = "KVMKVMKVM";
 
@@ -63,17 +63,16 @@ impl<'a> Trial<'a> {
         let lifetime = LIFETIME + peers.iter().map(|_| LIFETIME_PER_PEER).sum::<Duration>();
         let end = when::cluster_time(calls.session).await? + lifetime;
 
-        let (name, written) = (name_check(end), Vec::new());
         Ok(Trial {
             calls,
             setup,
             host,
             peers,
-            name,
+            name: name_check(end),
             end,
             has_created_project: false,
             has_booted: false,
-            written,
+            written: Vec::new(),
             neighbour: None,
         })
     }
@@ -91,7 +90,8 @@ impl<'a> Trial<'a> {
             Err(error) => findings.push(finding(&check, Err(error.into()))),
         }
 
-        let (check, started) = (self.announce("boot"), Instant::now());
+        let check = self.announce("boot");
+        let started = Instant::now();
         let mut guest = match self.boot().await {
             Ok(guest) => guest,
             Err(failure) => return findings.push(finding(&check, Err(failure))),
@@ -117,15 +117,30 @@ impl<'a> Trial<'a> {
         }
     }
 
-    pub(super) async fn clean_up(&self) -> Finding {
-        let result = cleanup::run(self.calls, &self.name).await;
+    /// Deletes what the check has created, unless `abort` ends first.
+    pub(super) async fn clean_up(&self, abort: impl Future<Output = ()>) -> Finding {
+        let check = self.announce("cleanup");
+        let delete = async {
+            let result = cleanup::run(self.calls, &self.name).await;
 
-        // It is refused if a canary or another check has come to use the project.
-        if self.has_created_project {
-            let request = v1::DeleteProjectRequest { mutation: None, project: PROJECT.to_owned() };
-            _ = apply!(self.calls, ProjectsClient, delete_project, request).await;
-        }
-        finding(&self.check("cleanup"), result)
+            // It is refused if a canary or another check has come to use the project.
+            if self.has_created_project {
+                let request =
+                    v1::DeleteProjectRequest { mutation: None, project: PROJECT.to_owned() };
+                _ = apply!(self.calls, ProjectsClient, delete_project, request).await;
+            }
+            result
+        };
+
+        let result = tokio::select! {
+            biased;
+            result = delete => result,
+            () = abort => {
+                let found = format!("it was interrupted, so objects named {} can remain in project {PROJECT}", self.name);
+                Err(Failure::new(found).with_remedy(cleanup::REMEDY))
+            }
+        };
+        finding(&check, result)
     }
 
     fn check(&self, step: &str) -> String {
@@ -192,7 +207,8 @@ impl<'a> Trial<'a> {
 
     /// Creates a VM from the image of the same name.
     async fn create_vm(&self, name: &str) -> StepResult<Guest> {
-        let (project, spec) = (PROJECT.to_owned(), Some(self.spec(name).await?));
+        let project = PROJECT.to_owned();
+        let spec = Some(self.spec(name).await?);
 
         // A VM that does not fit would wait for room.
         let wanted = v1::WantedVm {
@@ -216,10 +232,11 @@ impl<'a> Trial<'a> {
         Guest::connect(self.calls.session, name).await
     }
 
-    /// Has the guest write a number that no earlier guest has, to a place of its own.
+    /// Writes a unique number to an unused offset of a guest's disk.
     async fn write(&mut self, guest: &mut Guest, disk: &'static str) -> StepResult<()> {
-        let (mib, number) =
-            (self.written.len() + 1, Timestamp::now().as_microsecond().unsigned_abs());
+        let mib = self.written.len() + 1;
+        let number = Timestamp::now().as_microsecond().unsigned_abs();
+
         guest.run(&format!("write {disk} {mib} {number}")).await?;
         self.written.push((disk, mib, number));
         Ok(())
@@ -242,7 +259,8 @@ impl<'a> Trial<'a> {
     /// It takes two rounds, since AppArmor protects a layer only after the first merge.
     async fn snapshots(&mut self, guest: &mut Guest) -> StepResult {
         const NAMES: [&str; 2] = ["first", "second"];
-        let (project, vm) = (|| PROJECT.to_owned(), self.name.clone());
+        let project = || PROJECT.to_owned();
+        let vm = self.name.clone();
         let before = self.layers().await?;
 
         for _ in 0..2 {
@@ -276,7 +294,7 @@ impl<'a> Trial<'a> {
 
     /// libvirt may not answer while it ends a merge.
     async fn layers(&self) -> StepResult<u32> {
-        let wait = Wait::start(PATIENCE);
+        let wait = Wait::start(RETRY_TIMEOUT);
         loop {
             let request =
                 v1::GetVmUsageRequest { project: PROJECT.to_owned(), vm: self.name.clone() };
@@ -328,15 +346,16 @@ impl<'a> Trial<'a> {
         self.neighbour = lease(&mut guest).await.ok().map(|(address, _)| address);
 
         let Some(store) = &self.setup.store else {
-            let found = "there is no store for it; a copy through an image has the guest's data";
-            let remedy = "add one with `novacron store create`, and check again";
+            let found = "no store could delete the backup again; a copy through an image has the guest's data";
+            let remedy = "add a store with `novacron store create`, or confirm one that is on hold; then check again";
             return Err(Failure::new(found).with_remedy(remedy).with_verdict(CheckStatus::Skipped));
         };
         Ok(format!("a VM that was restored from store {store} has the guest's data"))
     }
 
     async fn copy_through_store(&self, store: &str, copy: &str) -> StepResult<Guest> {
-        let (project, vm) = (|| PROJECT.to_owned(), || self.name.clone());
+        let project = || PROJECT.to_owned();
+        let vm = || self.name.clone();
 
         let request = v1::CreateBackupRequest {
             project: project(),
@@ -384,7 +403,8 @@ impl<'a> Trial<'a> {
     }
 
     async fn volume(&mut self, guest: &mut Guest) -> StepResult {
-        let (project, name) = (|| PROJECT.to_owned(), || self.name.clone());
+        let project = || PROJECT.to_owned();
+        let name = || self.name.clone();
 
         let size_mib = ::canary::DISK_MIB;
         let request = v1::CreateVolumeRequest {
@@ -405,7 +425,7 @@ impl<'a> Trial<'a> {
         apply!(self.calls, VolumesClient, attach_volume, request).await?;
 
         // The device may not be ready yet.
-        let wait = Wait::start(PATIENCE);
+        let wait = Wait::start(RETRY_TIMEOUT);
         while let Err(failure) = self.write(guest, "added").await {
             if !wait.pause().await {
                 return Err(failure);
@@ -488,7 +508,13 @@ impl<'a> Trial<'a> {
         let request =
             v1::MigrateVmRequest { project, vm, host: to.id.clone(), ..Default::default() };
         apply!(self.calls, VmsClient, migrate_vm, request).await.map_err(|failure| {
-            let remedy = "run `novacron doctor` on both hosts; they must reach each other on the TCP ports 16514 and 49152 to 49215";
+            // libvirt takes a host's identity from its firmware, and some boards all have the same one.
+            let remedy = if failure.found.contains("migrate guest to the same host") {
+                "give the hosts different host names; if they have them, set host_uuid_source = \"machine-id\" in \
+                 /etc/libvirt/libvirtd.conf on both, and restart libvirtd"
+            } else {
+                "run `novacron doctor` on both hosts; if it finds nothing, check the TCP ports 16514 and 49152 to 49215"
+            };
             Failure::new(format!("to {}: {}", to.name, failure.found)).with_remedy(remedy)
         })?;
 

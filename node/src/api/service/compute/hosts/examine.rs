@@ -29,7 +29,9 @@ pub(super) async fn run(
             passed.len(),
             passed.len() + others.len()
         );
-        findings.push(Finding::good(check("machine"), found));
+        if others.iter().all(|finding| finding.verdict != CheckStatus::Bad) {
+            findings.push(Finding::good(check("machine"), found));
+        }
         findings.extend(others);
         findings.extend(doctor::check_guest_limits(&convert::host::host(state, host)));
     }
