@@ -12,7 +12,7 @@ use std::{
     io::ErrorKind,
     net::{IpAddr, Ipv4Addr},
     path::Path,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::Result;
@@ -27,6 +27,8 @@ use crate::{
 
 const DEFAULT_PORT: u16 = 4790;
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// Hosts send a heartbeat every 5 s.
+const FIRST_HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(6);
 /// Four heartbeats.
 const SILENCE_MAX_MS: u64 = 20_000;
 
@@ -77,7 +79,7 @@ pub(super) async fn check(config: &Config) -> Vec<Finding> {
 
 async fn check_host(check: &str, socket: &Path) -> Vec<Finding> {
     let client = Client { socket: socket.to_owned(), timeout: TIMEOUT };
-    let observed = tokio::task::spawn_blocking(move || observe(&client)).await;
+    let observed = tokio::task::spawn_blocking(move || await_heartbeats(&client)).await;
     let observed = match observed.unwrap_or_else(|error| Err(Error::Failed(error.to_string()))) {
         Ok(observed) => observed,
         Err(error) => return vec![no_response(check, &error)],
@@ -90,6 +92,20 @@ async fn check_host(check: &str, socket: &Path) -> Vec<Finding> {
         vec![Finding::skipped(&format!("{check}.forwarding"), format!("{error:#}"), RUN_AS_ROOT)]
     }));
     findings
+}
+
+/// Observes until each peer was heard once, or the time for that is over. A host that has just joined was not yet.
+fn await_heartbeats(client: &Client) -> Result<Observed, Error> {
+    let started = Instant::now();
+    loop {
+        let observed = observe(client)?;
+        let has_heard_all =
+            observed.peers().all(|(number, _)| observed.status.heard_ms.contains_key(number));
+        if has_heard_all || started.elapsed() > FIRST_HEARTBEAT_TIMEOUT {
+            return Ok(observed);
+        }
+        std::thread::sleep(FIRST_HEARTBEAT_TIMEOUT / 24);
+    }
 }
 
 fn observe(client: &Client) -> Result<Observed, Error> {
