@@ -301,7 +301,9 @@ fn print_health(cluster: &v1::Cluster) {
     }
     for node in &cluster.nodes {
         for problem in &node.problems {
-            println!("problem    {}: {}", node.name, plain(&problem.message));
+            let vm =
+                if problem.kind == "vm" { format!(", VM {}", problem.name) } else { String::new() };
+            println!("problem    {}{vm}: {}", node.name, plain(&problem.message));
         }
     }
 }

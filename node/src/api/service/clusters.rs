@@ -82,8 +82,12 @@ fn show_problem(state: &State, problem: &NodeProblem) -> v1::NodeProblem {
         NodeProblemKind::AuditReceiver => {
             "correct the receiver, or its [[audit_receiver]] on that node; it then catches up"
         }
-        NodeProblemKind::Task | NodeProblemKind::Host(_) | NodeProblemKind::Vm(_) => {
+        NodeProblemKind::Task => {
             "the node keeps trying; run `novacron doctor` on it, and read its log"
+        }
+        NodeProblemKind::Host(_) | NodeProblemKind::Vm(_) => {
+            "remove the cause, and the node succeeds by itself; details are in its log, and in drivers/HOST/driver.log in \
+             its data directory"
         }
     };
 
