@@ -260,7 +260,9 @@ async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
         );
     }
     plan.recover().await?;
-    println!("This node is now the only one of the cluster. Start it: novacron run");
+    let start =
+        if novacron::systemd::is_running() { "systemctl start novacron" } else { "novacron run" };
+    println!("This node is now the only one of the cluster. Start it: {start}");
     println!(
         "To add the others again, run `novacron node reset --yes` on each, and then the join command of"
     );
