@@ -1,4 +1,4 @@
-//! What only real servers bring to light, on the libvirt and QEMU of Debian 12 (`h1`) and 13 (`h2`).
+//! Faults that need the CPUs or the load of real servers, with the libvirt and QEMU of Debian 12 (`h1`) and 13 (`h2`).
 
 use std::process::Command;
 
@@ -100,12 +100,17 @@ async fn guest_starts_on_recent_xeons_that_differ() {
         ([XEON_4214R, XEON_6530], "Cascadelake-Server-noTSX"),
         ([XEON_6530, XEON_6530_WITH_OTHER_MICROCODE], "Icelake-Server-noTSX"),
     ] {
-        let cluster = both_releases().await;
+        let mut cluster = both_releases().await;
         run(&cluster, "image create tiny --from canary");
 
         for (node, cpu) in cpus.iter().enumerate() {
             cluster.edit_qemu_capabilities(node, |cache| cpu.put_into(cache)).unwrap();
-            cluster.kill_driver(node).unwrap();
+
+            // A node reads its host's CPUs when it starts.
+            cluster.kill(node).unwrap();
+            cluster.kill_real_driver(node).unwrap();
+            cluster.start_node(node).unwrap();
+            cluster.await_ready(node).await.unwrap();
         }
         for host in ["h1", "h2"] {
             eventually(|| {
