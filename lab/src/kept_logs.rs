@@ -1,6 +1,7 @@
-//! Keeps the logs of a failed test's labs in `target/failed-labs/`.
+//! Keeps the logs and small disk layers of a failed test's labs in `target/failed-labs/`.
 
 use std::{
+    ffi::OsStr,
     fs,
     path::{Path, PathBuf},
 };
@@ -30,6 +31,16 @@ pub(crate) fn keep(lab: &Path, programs: &Path) {
     copy_logs(lab, &target.join(lab.file_name().unwrap_or_default()), &mounts);
 }
 
+/// Whether a file is a log, or a small layer of a disk. Layers show where a guest's data was lost.
+fn is_evidence(file: &Path) -> bool {
+    const LAYER_BYTES_MAX: u64 = 4 << 20;
+    match file.extension().and_then(OsStr::to_str) {
+        Some("log") => true,
+        Some("qcow2") => file.metadata().is_ok_and(|file| file.len() <= LAYER_BYTES_MAX),
+        Some(_) | None => false,
+    }
+}
+
 fn copy_logs(from: &Path, to: &Path, skipped: &[&Path]) {
     for entry in fs::read_dir(from).into_iter().flatten().flatten() {
         let path = entry.path();
@@ -41,7 +52,7 @@ fn copy_logs(from: &Path, to: &Path, skipped: &[&Path]) {
         let copy = to.join(entry.file_name());
         if kind.is_dir() {
             copy_logs(&path, &copy, skipped);
-        } else if kind.is_file() && path.extension().is_some_and(|extension| extension == "log") {
+        } else if kind.is_file() && is_evidence(&path) {
             let _ = fs::create_dir_all(to).and_then(|()| fs::copy(&path, copy));
         }
     }

@@ -114,7 +114,13 @@ fn check_numbers(cluster: &Cluster, last: u64) {
             ["tail -n 1", "wc -l"].map(|it| ask(cluster, &format!("strings -n 1 {disk} | {it}")));
         assert!(
             top == count && (last..=last + 1).contains(&top),
-            "{disk}: {count} up to {top}, not {last}"
+            "{disk}: {count} up to {top}, not {last}; the first gap follows {}",
+            ask(
+                cluster,
+                &format!(
+                    "n=0; for it in $(strings -n 1 {disk}); do [ $it = $((n+1)) ] && n=$it; done; echo $n"
+                )
+            )
         );
     }
 }
