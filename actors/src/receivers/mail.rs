@@ -31,7 +31,7 @@ pub struct MailServer {
     to: Vec<Mailbox>,
 }
 
-/// The result of a delivery that has reached somebody.
+/// The result of a delivery that has reached at least one recipient.
 pub(super) enum Delivered {
     ToAll,
     /// The server has refused other recipients, for this reason.
@@ -115,7 +115,7 @@ impl MailServer {
         }
     }
 
-    /// One closed mailbox must not keep the alerts from everybody else.
+    /// One closed mailbox must not keep the alerts from the other recipients.
     async fn deliver(&self, message: Message) -> Result<Delivered, smtp::Error> {
         let refusal = match self.transport.send(message.clone()).await {
             Ok(_) => return Ok(Delivered::ToAll),

@@ -8,7 +8,7 @@ use tempfile::NamedTempFile;
 
 use super::{LocalFile, Source};
 
-/// Its name for `image create --from`. An image with this name also turns the canaries on.
+/// The guest's name in `image create --from`. An image with this name also turns the canaries on.
 pub(crate) const NAME: &str = "canary";
 pub(crate) const ORIGIN: &str = "built into NovaCron";
 

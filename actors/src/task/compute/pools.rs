@@ -35,7 +35,7 @@ impl PeriodicTask for Pools {
                 Some((given, at)) if *given == wanted => {
                     let has_changed = !given.is_empty() || !host.pools().is_empty();
                     if has_changed && at.elapsed() < SETTLE_TIME {
-                        // The driver may be restarting. The host's sweep reports a lasting failure.
+                        // The call fails while the driver restarts. The host's sweep reports a lasting failure.
                         _ = report_pools(&context.store, local, &view.state).await;
                     }
                 }
