@@ -10,7 +10,7 @@ pub(crate) const fn default_setting(key: Key) -> u64 {
     if matches!(key, Key::FailoverByGuard) { 1 } else { key.definition().default }
 }
 
-/// A node had 16 problems at most. Those of its hosts and VMs count as those of its tasks.
+/// A node had 16 problems at most. Problems of hosts and VMs are recorded as problems of tasks.
 pub(crate) fn recorded_problems(problems: &[NodeProblem]) -> Vec<NodeProblem> {
     let as_released = |problem: &NodeProblem| {
         let kind = match problem.kind {

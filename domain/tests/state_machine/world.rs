@@ -384,7 +384,7 @@ pub fn apply_as(
         .apply(index, Envelope { at_ms, wall_ms, principal, request, origin: None, trace, command })
 }
 
-/// What a host reports that was set up by the release of the state's protocol. It is enough for a failover.
+/// The fencing of a new host under the state's protocol. It is enough for a failover.
 pub fn default_fencing(state: &State) -> Fencing {
     if state.protocol_version < 9 { Fencing::Guard } else { Fencing::Watchdog }
 }

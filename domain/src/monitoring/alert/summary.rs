@@ -89,7 +89,7 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
         (Signal::HostProblems, Subject::Host(id)) => {
             problems(state, state.hosts.get(id)?.node, NodeProblemKind::Host(*id))
         }
-        // It may be on a host that the VM is leaving, or migrating to.
+        // During a migration, either host can report the problem.
         (Signal::VmProblem, Subject::Vm(id)) => {
             state.nodes.keys().find_map(|node| problems(state, *node, NodeProblemKind::Vm(*id)))
         }
