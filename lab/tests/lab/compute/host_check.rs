@@ -147,7 +147,7 @@ async fn interrupted_check_leaves_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn host_whose_guard_cannot_fence_it_has_a_problem() {
+async fn guard_that_cannot_fence_is_reported() {
     if !can_run("a guard that fails") {
         return;
     }
