@@ -94,7 +94,7 @@ async fn check_host(check: &str, socket: &Path) -> Vec<Finding> {
     findings
 }
 
-/// Observes until each peer was heard once, or the time for that is over. A host that has just joined was not yet.
+/// Observes until each peer was heard once, or the timeout expires. A host that has just joined needs a few seconds.
 fn await_heartbeats(client: &Client) -> Result<Observed, Error> {
     let started = Instant::now();
     loop {

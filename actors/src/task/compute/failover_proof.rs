@@ -38,7 +38,7 @@ impl PeriodicTask for FailoverProof {
     }
 }
 
-/// Returns the remedy for a guard that is configured, but takes no deadlines. A far host's guard gets none.
+/// Returns the remedy for a configured guard that accepts no deadline. Far hosts send their guards no deadline.
 fn broken_guard(state: &State, host: &LocalHost) -> Option<String> {
     let row = state.hosts.get(&host.id)?;
     if host.guard.is_none() || state.is_far(row.node) || row.fencing() != Fencing::None {
