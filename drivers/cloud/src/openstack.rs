@@ -5,6 +5,7 @@
 
 mod adoption;
 mod call;
+mod clouds_yaml;
 mod credentials;
 mod delete;
 mod flavor;

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use rustls::ClientConfig;
-use serde::Deserialize;
 
-use super::openrc;
+use super::{clouds_yaml, openrc};
 use crate::{Credentials, InputError, Secret, authorities};
 
 /// The field with the name or id of the network for new machines. If it is empty, nova chooses.
@@ -13,6 +12,9 @@ pub(super) const NETWORK_FIELD: &str = "network";
 /// The field that selects the catalogue's URLs: `public`, `internal` or `admin`. It is not called `interface`, which
 /// older releases stored from openrc files and ignored.
 pub(super) const INTERFACE_FIELD: &str = "catalogue_interface";
+
+/// Fields that make OpenStack's client log in otherwise than NovaCron would.
+pub(super) const UNSUPPORTED_FIELDS: [&str; 3] = ["passcode", "system_scope", "trust_id"];
 
 /// A parsed file. Fields are named as under `auth` in `clouds.yaml`.
 pub(super) struct Parsed {
@@ -22,35 +24,6 @@ pub(super) struct Parsed {
     pub(super) field_spelling: fn(&str) -> String,
 }
 
-#[derive(Deserialize)]
-struct File {
-    clouds: BTreeMap<String, Entry>,
-}
-
-#[derive(Deserialize)]
-struct Entry {
-    #[serde(default)]
-    auth: BTreeMap<String, Option<String>>,
-    auth_type: Option<String>,
-    region_name: Option<String>,
-    #[serde(default)]
-    networks: Vec<Network>,
-    #[serde(alias = "endpoint_type")]
-    interface: Option<String>,
-    /// Older files have these two beside `auth`.
-    project_name: Option<String>,
-    project_id: Option<String>,
-    /// A vendor whose settings only OpenStack's own client knows.
-    profile: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Network {
-    name: String,
-    #[serde(default)]
-    default_interface: bool,
-}
-
 /// Reads one cloud of a file: the one called `profile`, or the only one. The cloud's CA certificates may follow it,
 /// since nodes lack the file that `cacert` names.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
@@ -58,7 +31,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     let mut parsed = if openrc::is_openrc(text) {
         openrc::read(text)?
     } else {
-        read_clouds_yaml(text, profile)?
+        clouds_yaml::read(text, profile)?
     };
     normalize(&mut parsed.fields);
     check(&parsed)?;
@@ -93,64 +66,28 @@ pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfi
     Ok(Some(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
-fn read_clouds_yaml(text: &str, profile: &str) -> Result<Parsed, InputError> {
-    // Files from templates often quote their booleans.
-    let options = serde_saphyr::options! { coerce_quoted_scalars: true };
-    // The parser's own message shows the line, and with it a password.
-    let file: File = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
-        let line = error.location().map(|it| format!(" (see line {})", it.line()));
-        let line = line.unwrap_or_default();
-        InputError(format!(
-            "the file is neither a clouds.yaml nor an openrc file{line}: download it again"
-        ))
-    })?;
-    let entry = choose_cloud(file.clouds, profile)?;
-    let default = entry.networks.into_iter().find(|network| network.default_interface);
-    let mut fields: BTreeMap<String, String> =
-        entry.auth.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-    let beside = [
-        ("interface", entry.interface),
-        ("project_name", entry.project_name),
-        ("project_id", entry.project_id),
-    ];
-    for (name, value) in beside.into_iter().filter_map(|(name, value)| Some((name, value?))) {
-        fields.entry(name.to_owned()).or_insert(value);
-    }
-    if entry.profile.is_some() && !fields.contains_key("auth_url") {
-        let message = "profile is not supported: add the vendor's auth_url below `auth`";
-        return Err(InputError(message.to_owned()));
-    }
-    fields.extend(entry.auth_type.map(|kind| ("auth_type".to_owned(), kind)));
-    fields.extend(default.map(|network| (NETWORK_FIELD.to_owned(), network.name)));
-    Ok(Parsed { fields, region: entry.region_name, field_spelling: str::to_owned })
-}
-
 /// Applies a common domain to user and project, and reads `internalURL` as `internal`.
 fn normalize(fields: &mut BTreeMap<String, String>) {
     for owner in ["user", "project"] {
         let has_domain = fields.keys().any(|name| name.starts_with(&format!("{owner}_domain_")));
-        for name in ["domain_id", "domain_name"].into_iter().filter(|_| !has_domain) {
-            let common = fields.get(name).cloned();
-            fields.extend(common.map(|domain| (format!("{owner}_{name}"), domain)));
+        if has_domain {
+            continue;
         }
+
+        let common = [
+            ("domain_id", "id"),
+            ("domain_name", "name"),
+            ("default_domain", "id"),
+            ("default_domain_id", "id"),
+            ("default_domain_name", "name"),
+        ];
+        let domain = common.into_iter().find_map(|(name, form)| {
+            Some((format!("{owner}_domain_{form}"), fields.get(name)?.clone()))
+        });
+        fields.extend(domain);
     }
     if let Some(interface) = fields.remove("interface").or_else(|| fields.remove("endpoint_type")) {
         fields.insert(INTERFACE_FIELD.to_owned(), interface.trim_end_matches("URL").to_owned());
-    }
-}
-
-fn choose_cloud(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, InputError> {
-    let names = clouds.keys().cloned().collect::<Vec<_>>().join(", ");
-    if !profile.is_empty() {
-        let missing = || InputError(format!("the file has no cloud of that name; it has {names}"));
-        return clouds.remove(profile).ok_or_else(missing);
-    }
-    match (clouds.pop_first(), clouds.is_empty()) {
-        (Some((_, only)), true) => Ok(only),
-        (Some(_), false) => {
-            Err(InputError(format!("the file has several clouds; choose one of {names}")))
-        }
-        (None, _) => Err(InputError("the file has no cloud below `clouds`".to_owned())),
     }
 }
 
@@ -165,6 +102,9 @@ fn check(parsed: &Parsed) -> Result<(), InputError> {
     if !known.contains(&field("auth_type")) {
         let text = "must be `password` or `v3applicationcredential`: create an application credential for NovaCron";
         return problem("auth_type", text);
+    }
+    if let Some(name) = UNSUPPORTED_FIELDS.into_iter().find(|name| has(name)) {
+        return problem(name, "is not supported: create an application credential for NovaCron");
     }
     if !field("auth_url").starts_with("http://") && !field("auth_url").starts_with("https://") {
         return problem(
@@ -259,6 +199,28 @@ mod tests {
                 "",
                 Ok("PASSWORD"),
             ),
+            (
+                &format!("{ONE}  two: {{interface: a, endpoint_type: b, auth: 7}}\n"),
+                "one",
+                Ok("PASSWORD"),
+            ),
+            (
+                &format!(
+                    "{}    password: PASSWORD\n",
+                    ONE.replace("      password: PASSWORD\n", "")
+                ),
+                "",
+                Ok("PASSWORD"),
+            ),
+            (&format!("{ONE}    password: other\n"), "", Ok("PASSWORD")),
+            (&ONE.replace("project_name", "tenant-name"), "", Ok("PASSWORD")),
+            (
+                &ONE.replace("//one.", "//{site}.")
+                    .replace("    auth:", "    site: one\n    auth:"),
+                "",
+                Err("placeholder"),
+            ),
+            (&format!("{ONE}    trust_id: hunter2\n"), "", Err("trust_id is not supported")),
             (TOKEN, "", Err("auth_type must be")),
             ("clouds: {}", "", Err("no cloud below")),
             ("clouds:\n  one:\n    auth: hunter2\n", "", Err("see line 3")),
@@ -279,7 +241,12 @@ mod tests {
         );
         let openrc =
             format!("{OPENRC}export OS_DOMAIN_NAME=eu\nexport OS_ENDPOINT_TYPE=internalURL\n");
-        for text in [yaml, openrc] {
+        let beside = format!(
+            "{}    user_domain_name: eu\n    project-domain-name: eu\n    endpoint_type: internal\n    interface: public\n",
+            ONE.replace("      username", "      user_domain_name: us\n      username")
+        );
+        let default = format!("{ONE}    default_domain_name: eu\n    interface: internal\n");
+        for text in [yaml, openrc, beside, default] {
             let credentials = read(&text, "").unwrap();
             let names = ["user_domain_name", "project_domain_name", INTERFACE_FIELD];
             assert_eq!(
