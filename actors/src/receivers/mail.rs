@@ -1,19 +1,25 @@
 //! Notifications by SMTP.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
 use domain::{limit::truncate_to, receiver::Receiver, rejected::Violation};
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
+    address::Envelope,
     message::{
         Mailbox,
         header::{ContentType, HeaderName, HeaderValue},
     },
     transport::smtp::{
-        self,
+        self, AsyncSmtpTransportBuilder,
         authentication::Credentials,
         client::{Certificate, CertificateStore, Tls, TlsParameters},
+        extension::ClientId,
+        response::Category,
     },
 };
 use reqwest::Url;
+use tokio::net::{UdpSocket, lookup_host};
 
 use super::{Payload, ReceiverSecret, TIMEOUT, http::is_loopback};
 
@@ -22,10 +28,9 @@ const REASON_BYTES_MAX: usize = 300;
 
 /// A mail server, with the sender and the recipients.
 pub struct MailServer {
-    /// Sends nothing if the server refuses a recipient, and names the refusal.
-    transport: AsyncSmtpTransport<Tokio1Executor>,
-    /// Sends to the other recipients, but names no refusal.
-    lenient_transport: AsyncSmtpTransport<Tokio1Executor>,
+    transport: AsyncSmtpTransportBuilder,
+    host: String,
+    port: u16,
     encryption: Encryption,
     from: Mailbox,
     to: Vec<Mailbox>,
@@ -55,7 +60,7 @@ impl MailServer {
             Encryption::None => Tls::None,
         };
         let mut transport =
-            AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host).port(port).tls(tls);
+            AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&host).port(port).tls(tls);
 
         match (row.user.is_empty(), secret.credential.is_empty()) {
             (true, true) => {}
@@ -75,8 +80,9 @@ impl MailServer {
             return Err(Violation::new("to", "is required for mail"));
         }
         Ok(MailServer {
-            lenient_transport: transport.clone().allow_partial_recipients(true).build(),
-            transport: transport.build(),
+            transport,
+            host,
+            port,
             encryption,
             from: mailbox("from", &row.from)?,
             to: row.to.iter().map(|text| mailbox("to", text)).collect::<Result<_, _>>()?,
@@ -104,8 +110,7 @@ impl MailServer {
         let message = message.body(payload.mail_text()).map_err(|error| error.to_string())?;
 
         match tokio::time::timeout(TIMEOUT, self.deliver(message)).await {
-            Ok(Ok(delivered)) => Ok(delivered),
-            Ok(Err(error)) => Err(self.describe(&error)),
+            Ok(result) => result,
             Err(_) if self.encryption == Encryption::Tls => {
                 Err(format!("the mail server did not respond within {TIMEOUT:?}"))
             }
@@ -116,15 +121,68 @@ impl MailServer {
     }
 
     /// One closed mailbox must not keep the alerts from the other recipients.
-    async fn deliver(&self, message: Message) -> Result<Delivered, smtp::Error> {
-        let refusal = match self.transport.send(message.clone()).await {
-            Ok(_) => return Ok(Delivered::ToAll),
-            Err(error) if error.status().is_some() && self.to.len() > 1 => error,
-            Err(error) => return Err(error),
-        };
+    async fn deliver(&self, message: Message) -> Result<Delivered, String> {
+        let transport: AsyncSmtpTransport<Tokio1Executor> =
+            self.transport.clone().hello_name(self.greeting().await).build();
+        let text = message.formatted();
 
-        self.lenient_transport.send(message).await?;
-        Ok(Delivered::ToSome(format!("only some recipients got it: {}", self.describe(&refusal))))
+        // The server has taken nothing if it refuses one recipient, and its reply need not say which.
+        let Err(error) = transport.send_raw(message.envelope(), &text).await else {
+            return Ok(Delivered::ToAll);
+        };
+        let is_about_mail =
+            error.status().is_some_and(|code| code.category == Category::MailSystem);
+        if !is_about_mail || self.to.len() == 1 {
+            return Err(self.describe(&error));
+        }
+
+        let mut refusals = Vec::new();
+        for Mailbox { email, .. } in &self.to {
+            let envelope = Envelope::new(Some(self.from.email.clone()), vec![email.clone()]);
+            let envelope = envelope.map_err(|error| error.to_string())?;
+            if let Err(error) = transport.send_raw(&envelope, &text).await {
+                refusals.push(format!("{email}: {}", self.describe(&error)));
+            }
+        }
+
+        let reasons = refusals.join("; ");
+        match refusals.len() {
+            0 => Ok(Delivered::ToAll),
+            count if count == self.to.len() => Err(reasons),
+            _ => Ok(Delivered::ToSome(format!("only some recipients got it; not {reasons}"))),
+        }
+    }
+
+    /// Returns the name for `EHLO`. Strict servers refuse a host name without a domain, which is Debian's default. RFC 5321
+    /// then asks for the address.
+    async fn greeting(&self) -> ClientId {
+        let name = ClientId::default();
+        if matches!(&name, ClientId::Domain(name) if name.contains('.')) {
+            return name;
+        }
+
+        match self.source_address().await {
+            Some(IpAddr::V4(address)) => ClientId::Ipv4(address),
+            Some(IpAddr::V6(address)) => ClientId::Ipv6(address),
+            // The delivery fails too, and says why.
+            None => name,
+        }
+    }
+
+    /// Asks the kernel for this machine's address on the way to the server. It sends no packet.
+    async fn source_address(&self) -> Option<IpAddr> {
+        for server in lookup_host((self.host.as_str(), self.port)).await.ok()? {
+            let any: IpAddr = match server.ip() {
+                IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+                IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+            };
+            if let Ok(socket) = UdpSocket::bind((any, 0)).await
+                && socket.connect(server).await.is_ok()
+            {
+                return Some(socket.local_addr().ok()?.ip());
+            }
+        }
+        None
     }
 
     /// Returns an error as one line, with the remedy for the usual mistakes.

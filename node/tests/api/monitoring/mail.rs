@@ -81,6 +81,8 @@ tls_advertise_hosts = ${{if eq{{$received_port}}{{{plain}}}{{}}{{*}}}}
 acl_smtp_rcpt = recipient
 begin acl
 recipient:
+  deny condition = ${{if !match{{$sender_helo_name}}{{[.]}}}}
+       message = greet with a full name or an address
   deny !local_parts = ops : boss
        message = no such user
   accept authenticated = *
@@ -131,7 +133,7 @@ async fn mail_server_delivers_alerts_and_its_refusals_have_remedies() {
         (&url("smtp", &exim.tls), 1, "use smtps://"),
         (&url("smtps", &exim.tls), 0, "accepted by ops"),
         ("--to nobody@example.com", 1, "no such user"),
-        ("--to nobody@example.com,ops@example.com", 1, "only some recipients got it"),
+        ("--to nobody@example.com,ops@example.com", 1, "got it; not nobody@example.com: "),
         (
             &format!(
                 "--url smtp+plain://{} --user= --to ops@example.com,boss@example.com",
