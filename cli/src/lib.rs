@@ -28,6 +28,7 @@ mod progress;
 mod report;
 mod rpc;
 mod scrape;
+mod selector;
 mod signals;
 mod source;
 mod spec;

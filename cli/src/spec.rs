@@ -12,9 +12,7 @@ pub(crate) mod ssh_keys;
 pub(crate) mod user_data;
 
 pub(crate) use crate::unit::parse_mib;
-pub(crate) use labels::{
-    change_labels, change_selector, read_labels, read_selector, with_tag_value,
-};
+pub(crate) use labels::{change_labels, change_selector, read_labels, read_selector};
 
 use anyhow::Result;
 use clap::Args;

@@ -5,6 +5,7 @@ pub mod convert;
 pub mod field;
 mod grpc;
 mod method;
+pub mod selector;
 mod shared;
 mod since;
 mod transcoder;

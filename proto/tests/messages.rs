@@ -10,6 +10,7 @@ use domain::{
 use novacron_proto::{
     NewField, Shared,
     convert::advice::cost_of_cpu_hour,
+    selector::Selector,
     v1::{self, Event, WatchResponse},
 };
 use prost::Message;
@@ -97,4 +98,75 @@ fn new_fields_of_released_requests_have_since() {
 
     fields.retain(|field| !released.contains(field.as_str()));
     assert!(fields.is_empty(), "add [(since) = {PROTOCOL_VERSION}] to {fields:?}");
+}
+
+#[test]
+fn selector_is_read_or_refused_with_a_remedy() {
+    // A selector, and how it is understood, or a part of the refusal.
+    for (text, expected) in [
+        ("", Ok("")),
+        ("labels.tier!=gold,labels.env=test", Ok("labels.tier!=gold AND labels.env=test")),
+        (" a = 1 , b != 2  AND  c:x ", Ok("a=1 AND b!=2 AND c:x")),
+        ("prod,labels.eu AND a=1", Ok("labels.prod=true AND labels.eu=true AND a=1")),
+        ("a= AND b!=,name:", Ok("a= AND b!= AND name:")),
+        ("a=AND AND b=\"\" AND c=\"x\"", Ok("a=AND AND b=\"\" AND c=x")),
+        ("net=10.0.0.0/24,town=Köln", Ok("net=10.0.0.0/24 AND town=Köln")),
+        (r#"a!="x, y AND \"z\"""#, Ok(r#"a!="x, y AND \"z\"""#)),
+        ("a!=x,y", Err("write `a!=x,a!=y`")),
+        ("a=x,y", Err("there is no OR")),
+        ("a!=x/y", Err("double quotes")),
+        ("a!=\"x", Err("closing quote")),
+        ("a!=x AND ", Err("is missing")),
+        ("a!=x,", Err("is missing")),
+        (" AND a!=x", Err("neither")),
+        ("a!=x AND  AND b=y", Err("neither")),
+        ("!prod", Err("does not begin")),
+        ("prod-", Err("neither")),
+    ] {
+        match (text.parse::<Selector>(), expected) {
+            (Ok(selector), Ok(expected)) => {
+                assert_eq!(selector.to_string(), expected);
+                assert_eq!(expected.parse(), Ok(selector));
+            }
+            (Err(error), Err(part)) => assert!(error.to_string().contains(part), "{text}: {error}"),
+            (found, _) => panic!("{text}: {found:?}"),
+        }
+    }
+}
+
+/// Such a value would differ from every real one, and so select everything.
+#[test]
+fn no_slip_becomes_part_of_an_excluded_value() {
+    let marks = (' '..='~').chain("\t\n\u{a0}“”‘’，".chars());
+    let marks = marks.filter(|mark| !mark.is_alphanumeric() && !"._-".contains(*mark));
+    let mut joins: Vec<_> = marks.map(String::from).collect();
+    joins.extend(["and", "or", "OR", "&&", "||"].map(|word| format!(" {word} ")));
+
+    for join in joins {
+        for text in [
+            format!("tier!=gold{join}silver"),
+            format!("tier!=gold{join}env=test"),
+            format!("tier!={join}gold{join}"),
+            format!("tier!={join}gold"),
+        ] {
+            if let Ok(selector) = text.parse::<Selector>() {
+                assert_eq!(selector.0[0].value.as_deref(), Some("gold"), "{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn change_needs_a_value_in_each_term() {
+    for (text, is_complete) in [
+        ("name:", true),
+        ("a=\"\",b!=1", true),
+        (" ", false),
+        ("a=", false),
+        ("a=1,b!=", false),
+        ("host:", false),
+    ] {
+        let selector: Selector = text.parse().unwrap();
+        assert_eq!(selector.ensure_complete().is_ok(), is_complete, "{text}");
+    }
 }

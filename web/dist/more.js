@@ -7126,16 +7126,17 @@ function deleteRule({ name: name2 = "" }) {
 var deleteSilence = ({ name: name2 }) => void change("DELETE", urlPath`/v1/silences/${name2}`).then(() => showNotice(t42.silenceEnded(name2 ?? "")), (error) => showNotice(error.message));
 
 // src/ui/selector.ts
+var compared = (key, sign2, value) => `${key}${sign2}${/^[\w.-]+$/.test(value) ? value : JSON.stringify(value)}`;
 function term({ not, field, label: label3, values, compare: compare3 }, names) {
   const [value = ""] = values;
-  if (compare3 || values.length !== 1 || value.includes("*")) return void 0;
-  if (label3) return `labels.${label3}${not ? "!=" : "="}${value}`;
-  if (!field) return not ? void 0 : `name:${value}`;
+  if (compare3 || values.length !== 1 || value.includes("*") || value.includes(" AND ")) return void 0;
+  if (label3) return compared(`labels.${label3}`, not ? "!=" : "=", value);
+  if (!field) return not ? void 0 : compared("name", ":", value);
   const name2 = names[field];
   const lower = value.toLowerCase();
   if (typeof name2 === "function") return not ? void 0 : name2(lower);
   if (name2 === "phase" && lower === "suspended") return `suspended${not ? "!=" : "="}true`;
-  return name2 && `${name2}${not ? "!=" : "="}${lower}`;
+  return name2 && compared(name2, not ? "!=" : "=", lower);
 }
 function textAt(row, path15) {
   const steps2 = path15.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path15.slice(7)] : path15.split(".");
@@ -7143,7 +7144,8 @@ function textAt(row, path15) {
   return found === void 0 || found === null ? "" : String(found);
 }
 function matchesTerm2(row, term2) {
-  const [, path15 = "", sign2, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const [, path15 = "", sign2, written = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const value = written.startsWith('"') ? JSON.parse(written) : written;
   const text3 = textAt(row, path15);
   return sign2 === ":" ? text3.includes(value) : text3 === value === (sign2 === "=");
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
+use proto::selector::{Comparison, LABEL_PREFIX};
 
-use crate::exit::Exit;
+use crate::{exit::Exit, selector};
 
 type Labels = BTreeMap<String, String>;
 
@@ -21,7 +22,7 @@ pub(crate) fn change_labels(texts: &[String], labels: &mut Labels) -> Result<()>
     }
     for text in texts {
         if let Some((key, value)) = text.split_once('=') {
-            if conditions(text).len() > 1 {
+            if has_several_labels(text) {
                 eprintln!(
                     "warning: the label {key} gets the value {value:?}; for several labels, repeat the option"
                 );
@@ -40,40 +41,39 @@ pub(crate) fn change_labels(texts: &[String], labels: &mut Labels) -> Result<()>
 
 /// Adds labels that an object must all have.
 pub(crate) fn read_selector(texts: &[String], labels: &mut Labels) -> Result<()> {
-    let texts: Vec<_> = texts.iter().map(|text| with_tag_value(text)).collect();
-    read_labels(&split_selector(&texts)?, labels)
-}
+    let mut given = Labels::new();
 
-/// Spells a tag out: `prod` is `prod=true`. Other text is returned as it is.
-pub(crate) fn with_tag_value(text: &str) -> String {
-    let is_word = text.chars().all(|it| it.is_ascii_alphanumeric() || "._-/".contains(it));
-    if is_word && !text.is_empty() && !text.ends_with('-') {
-        format!("{text}=true")
-    } else {
-        text.to_owned()
+    for text in texts {
+        for term in selector::parse_for_change(text)?.0 {
+            let problem = format!("`{term}` cannot select here; use KEY=VALUE, or a tag");
+            ensure!(term.comparison == Comparison::Equals, Exit::Usage(problem));
+
+            let key = term.key.strip_prefix(LABEL_PREFIX).unwrap_or(&term.key);
+            let value = term.value.unwrap_or_default();
+            let problem = format!(
+                "nothing has two values of the label {key}, so this would select nothing; name one value"
+            );
+            let other = given.insert(key.to_owned(), value.clone());
+            ensure!(other.is_none_or(|other| other == value), Exit::Usage(problem));
+        }
     }
+
+    labels.extend(given);
+    Ok(())
 }
 
-/// Like [`change_labels`], for labels that an object must all have.
+/// Like [`read_selector`], but `key-` removes a label.
 pub(crate) fn change_selector(texts: &[String], labels: &mut Labels) -> Result<()> {
-    change_labels(&split_selector(texts)?, labels)
+    let (removals, selectors): (Vec<_>, Vec<_>) =
+        texts.iter().cloned().partition(|text| text.ends_with('-') && !text.contains('='));
+
+    change_labels(&removals, labels)?;
+    read_selector(&selectors, labels)
 }
 
-fn split_selector(texts: &[String]) -> Result<Vec<String>, Exit> {
-    let all: Vec<_> = texts.iter().flat_map(|text| conditions(text)).map(str::to_owned).collect();
-    match key_with_two_values(&all) {
-        Some(key) => Err(Exit::Usage(format!(
-            "nothing has two values of the label {key}, so this would select nothing; name one value"
-        ))),
-        None => Ok(all),
-    }
-}
-
-/// Splits `a=1,b=2` and `a=1 AND b=2`. A comma in a value stays, as in `a=1,2`.
-fn conditions(text: &str) -> Vec<&str> {
-    let parts: Vec<_> =
-        text.split(" AND ").flat_map(|part| part.split(',')).map(str::trim).collect();
-    if parts.len() > 1 && parts.iter().all(|part| part.contains('=')) { parts } else { vec![text] }
+/// Whether a value seems to have further labels, as in `a=1,b=2`.
+fn has_several_labels(text: &str) -> bool {
+    selector::parse(text).is_ok_and(|selector| selector.0.len() > 1)
 }
 
 fn key_with_two_values(texts: &[String]) -> Option<&str> {
@@ -90,12 +90,17 @@ mod tests {
 
     #[test]
     fn selector_has_one_value_for_each_key() {
-        let table: [(&[&str], Option<&str>); 9] = [
+        let table: [(&[&str], Option<&str>); _] = [
             (&["prod"], Some("prod:true")),
             (&["tier=gold", "app=db"], Some("app:db tier:gold")),
             (&["tier=gold, app=db"], Some("app:db tier:gold")),
             (&["tier=gold AND app=db"], Some("app:db tier:gold")),
-            (&["ports=80,443"], Some("ports:80,443")),
+            (&["labels.tier=gold"], Some("tier:gold")),
+            (&["ports=\"80,443\""], Some("ports:80,443")),
+            (&["ports=80,443"], None),
+            (&["tier!=gold"], None),
+            (&["tier="], None),
+            (&[""], None),
             (&["tier=gold", "tier=gold"], Some("tier:gold")),
             (&["tier=gold", "tier=silver"], None),
             (&["tier=gold,tier=silver"], None),

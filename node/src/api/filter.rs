@@ -1,12 +1,12 @@
-//! Filtering and ordering of lists. One syntax covers all resources, and applies to rows as the API shows them.
+//! Filtering and ordering of lists. A filter is a [`Selector`], and applies to rows as the API shows them.
 //!
-//! `phase=running AND labels.tier!=gold AND name:web`; `=` equals, `!=` differs, `:` contains. Fields may be written as
-//! in the .proto files or as in JSON; `labels` is short for `spec.labels`.
+//! Fields may be written as in the .proto files or as in JSON; `labels` is short for `spec.labels`.
 
 use domain::rejected::Rejected;
 use proto::{
     convert::invalid,
     field::{Order, resolve, resolve_comparable, text_at},
+    selector::{self, Comparison, Selector},
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -29,13 +29,6 @@ struct Term {
     value: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Comparison {
-    Equals,
-    Differs,
-    Contains,
-}
-
 impl Term {
     /// JSON leaves out false and 0, so these equal an absent value.
     fn equals(&self, found: &str) -> bool {
@@ -56,44 +49,38 @@ impl Filter {
 
     /// Like [`Filter::parse`], for the request's field `source`.
     pub(super) fn parse_field(source: &str, text: &str, message: &str) -> Result<Filter, Rejected> {
-        let error = |problem: String| Err(invalid(source, problem));
         if text.len() > BYTES_MAX {
-            return error(format!("is longer than {BYTES_MAX} bytes"));
+            return Err(invalid(source, format!("is longer than {BYTES_MAX} bytes")));
         }
-        let mut terms = Vec::new();
-        for term in text.split(" AND ").map(str::trim).filter(|term| !term.is_empty()) {
-            let Some(at) = term.find(['=', '!', ':']) else {
-                return error(format!("{term:?} has no =, != or :"));
-            };
-            let (field, rest) = term.split_at(at);
-            let (comparison, value) = match rest.as_bytes() {
-                [b'=', ..] => (Comparison::Equals, &rest[1..]),
-                [b'!', b'=', ..] => (Comparison::Differs, &rest[2..]),
-                [b':', ..] => (Comparison::Contains, &rest[1..]),
-                _ => return error(format!("{term:?} has no =, != or :")),
-            };
-            let (path, schema) = resolve_comparable(field.trim(), message)
-                .ok_or_else(|| invalid_field(source, field.trim(), message))?;
-            if has_second_comparison(value.trim()) {
-                return error(format!(
-                    "{term:?} has a second comparison; join them with AND, or quote the value"
-                ));
-            }
-            let value = value.trim().trim_matches('"').to_owned();
-            terms.push(Term { path, schema, comparison, value });
-        }
+        let Selector(terms) = text.parse().map_err(|problem| invalid(source, problem))?;
         if terms.len() > TERMS_MAX {
-            return error(format!("has more than {TERMS_MAX} terms"));
+            return Err(invalid(source, format!("has more than {TERMS_MAX} terms")));
         }
-        Ok(Filter(terms))
+
+        let resolve = |selector::Term { key, comparison, value }| {
+            let (path, schema) = resolve_comparable(&key, message)
+                .ok_or_else(|| invalid_field(source, &key, message))?;
+            Ok(Term { path, schema, comparison, value: value.unwrap_or_default() })
+        };
+        terms.into_iter().map(resolve).collect::<Result<_, _>>().map(Filter)
+    }
+
+    /// Reads the field `filter` of a change, and refuses what is probably a slip.
+    pub(super) fn parse_for_change(text: &str, message: &str) -> Result<Filter, Rejected> {
+        let filter = Filter::parse_field("filter", text, message)?;
+        filter.check_values("filter")?;
+
+        let complete = text.parse().and_then(|selector: Selector| selector.ensure_complete());
+        complete.map_err(|problem| invalid("filter", problem))?;
+        Ok(filter)
     }
 
     /// Refuses a comparison with a value that its field never has.
-    pub(super) fn check_values(&self) -> Result<(), Rejected> {
+    pub(super) fn check_values(&self, source: &str) -> Result<(), Rejected> {
         let mut exact = self.0.iter().filter(|term| term.comparison != Comparison::Contains);
         let problem =
             exact.find_map(|term| hint::for_value(term.path.last()?, term.schema, &term.value));
-        problem.map_or(Ok(()), |problem| Err(invalid("page.filter", problem)))
+        problem.map_or(Ok(()), |problem| Err(invalid(source, problem)))
     }
 
     /// Whether every row passes.
@@ -138,15 +125,11 @@ pub fn fuzz(text: &str) {
     }
 }
 
-/// Whether a value seems to contain another comparison, joined by an unsupported operator.
-fn has_second_comparison(value: &str) -> bool {
-    let joins = [" and ", " or ", " OR ", " && ", " || "];
-    let rest = joins.iter().filter_map(|join| value.split_once(join));
-    !value.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
-}
-
 /// Explains why rows of `message` cannot be compared by `field`.
 fn invalid_field(source: &str, field: &str, message: &str) -> Rejected {
+    if field.starts_with(selector::LABEL_PREFIX) {
+        return invalid(source, "these objects have no labels and no tags; compare a field");
+    }
     if resolve(field, message).is_some() {
         return invalid(source, format!("{field:?} is a list; filter or order by another field"));
     }
@@ -181,7 +164,7 @@ mod tests {
     fn filters_match_rows_and_invalid_ones_are_refused() {
         let row = json!({"name": "web-1", "phase": "running", "restartNeeded": true,
             "spec": {"vcpus": 2, "labels": {"tier": "gold", "app.kubernetes.io/name": "web",
-            "Env": "test"}}});
+            "Env": "test", "prod": "true"}}});
         let table = [
             ("", true),
             ("phase=running", true),
@@ -199,7 +182,10 @@ mod tests {
             ("restart_needed=true AND restartNeeded=true", true),
             ("host=", true),
             ("name!=\"a and b=c\"", true),
-            ("name!=salt and pepper", true),
+            ("labels.tier!=gold,labels.Env=test", false),
+            ("labels.tier!=silver,labels.Env=test", true),
+            ("prod", true),
+            ("test", false),
         ];
         for (filter, expected) in table {
             assert_eq!(matches(filter, &row), Ok(expected), "{filter}");
@@ -208,7 +194,13 @@ mod tests {
         let zone = Filter::parse("labels.topology.kubernetes.io/zone=a", "novacron.v1.Host");
         assert!(zone.unwrap().matches(&host));
         let joined = ["phase!=running and name:web", "name:web OR name:db", "name=a || phase=b"];
-        let error = ["nonsense", "colour=red", "phase>running", "spec.colour=red", "a=1 AND b"];
+        let error = [
+            "name!=salt and pepper",
+            "colour=red",
+            "phase>running",
+            "spec.colour=red",
+            "a=1 AND b",
+        ];
         for bad in joined.into_iter().chain(error).chain(["addresses!=10.0.0.5"]) {
             assert!(matches(bad, &row).is_err(), "{bad}");
         }
@@ -252,9 +244,8 @@ mod tests {
             ("phase=runing", "did you mean \"running\"?"),
             ("phase!=Running", "did you mean \"running\"?"),
             ("spec.failover=off", "use stay, rebuild, restart"),
-            ("phase=running,phase=stopped", "join comparisons with AND"),
         ] {
-            let checked = Filter::parse(filter, "novacron.v1.Vm").unwrap().check_values();
+            let checked = Filter::parse(filter, "novacron.v1.Vm").unwrap().check_values("filter");
             let message = checked.err().map(|refused| refused.message).unwrap_or_default();
             assert!(message.contains(expected), "{filter}: {message}");
             assert_eq!(message.is_empty(), expected.is_empty(), "{filter}: {message}");

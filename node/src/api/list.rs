@@ -57,7 +57,7 @@ impl Query {
         let page = page.unwrap_or_default();
         let filter = Filter::parse(&page.filter, message).map_err(errors::rejected)?;
         if page.strict {
-            filter.check_values().map_err(errors::rejected)?;
+            filter.check_values("page.filter").map_err(errors::rejected)?;
         }
 
         let order = parse_order(&page.order_by, message).map_err(errors::rejected)?;

@@ -6,18 +6,21 @@ export type Names = Record<string, string | ((value: string) => string)>;
 
 type Row = Record<string, unknown>;
 
+/** A comparison. The API takes a value with punctuation or spaces only in quotes. */
+const compared = (key: string, sign: string, value: string): string => `${key}${sign}${/^[\w.-]+$/.test(value) ? value : JSON.stringify(value)}`;
+
 /** Translates one part, if possible. Selectors have neither OR nor `*`, and search for words only in names. */
 function term({ not, field, label, values, compare }: Term, names: Names): string | undefined {
   const [value = ""] = values;
-  if (compare || values.length !== 1 || value.includes("*")) return undefined;
-  if (label) return `labels.${label}${not ? "!=" : "="}${value}`;
-  if (!field) return not ? undefined : `name:${value}`;
+  if (compare || values.length !== 1 || value.includes("*") || value.includes(" AND ")) return undefined;
+  if (label) return compared(`labels.${label}`, not ? "!=" : "=", value);
+  if (!field) return not ? undefined : compared("name", ":", value);
   const name = names[field];
   const lower = value.toLowerCase();
   if (typeof name === "function") return not ? undefined : name(lower);
   // The API has no such phase.
   if (name === "phase" && lower === "suspended") return `suspended${not ? "!=" : "="}true`;
-  return name && `${name}${not ? "!=" : "="}${lower}`;
+  return name && compared(name, not ? "!=" : "=", lower);
 }
 
 /** A field's value as the API compares it: as text, and empty if absent. */
@@ -28,7 +31,8 @@ function textAt(row: Row, path: string): string {
 }
 
 function matchesTerm(row: Row, term: string): boolean {
-  const [, path = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term) ?? [];
+  const [, path = "", sign, written = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term) ?? [];
+  const value = written.startsWith('"') ? (JSON.parse(written) as string) : written;
   const text = textAt(row, path);
   return sign === ":" ? text.includes(value) : (text === value) === (sign === "=");
 }

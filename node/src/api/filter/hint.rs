@@ -56,9 +56,6 @@ pub(super) fn for_value(field: &str, schema: &Value, value: &str) -> Option<Stri
     }
     let remedy = match nearest(value, known.iter().copied()) {
         Some(found) => format!("did you mean {found:?}?"),
-        None if value.contains(',') => {
-            "join comparisons with AND, and exclude values with !=; there is no OR".to_owned()
-        }
         None => format!("use {}", known.join(", ")),
     };
     Some(format!("{field} is never {value:?}; {remedy}"))

@@ -1,20 +1,22 @@
 //! `host label`: sets and removes labels of hosts.
 
-use anyhow::Result;
+use std::slice;
+
+use anyhow::{Result, ensure};
 use clap::Args;
 use client::v1::{self, hosts_client::HostsClient};
 use domain::{host::COUNTRY_LABEL, territory::country_code, vm::agreement_last_day};
 use jiff::{Timestamp, civil::Date, tz::Offset};
 
 use super::selection;
-use crate::{Session, change, spec::read_labels};
+use crate::{Exit, Session, change, spec::change_labels};
 
 /// The options of `host label`.
 #[derive(Args, Clone, Debug)]
 pub struct LabelFlags {
     /// The name or id of the host. Leave it out with --selector.
     name: String,
-    /// `KEY=VALUE` or `KEY-`.
+    /// `KEY=VALUE`, a tag, or `KEY-` to remove one.
     #[arg(required_unless_present = "selector")]
     labels: Vec<String>,
     #[arg(short = 'l', long, help = selection::HELP)]
@@ -32,8 +34,14 @@ pub(super) async fn run(session: &Session, flags: LabelFlags) -> Result<()> {
     }
     let (remove, to_set): (Vec<_>, Vec<_>) =
         labels.into_iter().partition(|label| label.ends_with('-') && !label.contains('='));
+    for tag in to_set.iter().filter(|label| !label.contains('=')) {
+        let text =
+            format!("{tag} is a host; select several hosts with -l, or write {tag}=true for a tag");
+        ensure!(selection::named(session, slice::from_ref(tag)).await.is_err(), Exit::Usage(text));
+    }
+
     let mut change = v1::LabelHostRequest::default();
-    read_labels(&to_set, &mut change.set)?;
+    change_labels(&to_set, &mut change.set)?;
     change.remove = remove.iter().map(|label| label.trim_end_matches('-').to_owned()).collect();
     let hosts = match selector {
         Some(selector) => {

@@ -2,8 +2,9 @@
 
 use anyhow::Result;
 use client::v1::{self, hosts_client::HostsClient};
+use proto::selector::Selector;
 
-use crate::{Exit, Session, all_pages, call};
+use crate::{Exit, Session, all_pages, call, selector};
 
 /// The help of `--selector`.
 pub(crate) const HELP: &str = "Select all hosts with a label, such as `model=r760`, or with several: `provider=aws AND \
@@ -13,16 +14,13 @@ pub(crate) const HELP: &str = "Select all hosts with a label, such as `model=r76
 const FIELDS: [&str; 5] = ["name", "node", "driver", "status", "schedule"];
 
 /// Returns the hosts that match a selector. Fails if no host matches.
-pub(crate) async fn matching(session: &Session, selector: &str) -> Result<Vec<v1::Host>> {
-    // An empty variable in a script must not select all hosts.
-    if selector.trim().is_empty() {
-        return Err(Exit::Usage("the selector is empty; use one such as rack=a".to_owned()).into());
-    }
-    let page = v1::Page { filter: filter(selector), page_size: 1000, ..Default::default() };
+pub(crate) async fn matching(session: &Session, text: &str) -> Result<Vec<v1::Host>> {
+    let filter = filter(selector::parse_for_change(text)?);
+    let page = v1::Page { filter, page_size: 1000, ..Default::default() };
     let request = v1::ListHostsRequest { page: Some(page), freshness: None };
     let (hosts, _) = all_pages!(session, HostsClient, list_hosts, request, hosts);
     if hosts.is_empty() {
-        return Err(Exit::NotFound(format!("no host matches {selector}")).into());
+        return Err(Exit::NotFound(format!("no host matches {text}")).into());
     }
     Ok(hosts)
 }
@@ -38,13 +36,11 @@ pub(crate) async fn named(session: &Session, names: &[String]) -> Result<Vec<v1:
 }
 
 /// Converts a selector to the API's filter, in which labels have the prefix `labels.`.
-fn filter(selector: &str) -> String {
-    let terms = selector.split(" AND ").map(str::trim).map(|term| {
-        let key = term.split(['=', '!', ':']).next().unwrap_or_default().trim();
-        let is_complete = FIELDS.contains(&key) || key.starts_with("labels.");
-        if is_complete { term.to_owned() } else { format!("labels.{term}") }
-    });
-    terms.collect::<Vec<_>>().join(" AND ")
+fn filter(mut selector: Selector) -> String {
+    for term in selector.0.iter_mut().filter(|term| !FIELDS.contains(&term.key.as_str())) {
+        term.qualify();
+    }
+    selector.to_string()
 }
 
 #[cfg(test)]
@@ -56,8 +52,9 @@ mod tests {
             ("labels.status=new", "labels.status=new"),
             ("status=ready AND region!=us", "status=ready AND labels.region!=us"),
             ("name:h", "name:h"),
+            ("ssd,rack!=a", "labels.ssd=true AND labels.rack!=a"),
         ] {
-            assert_eq!(super::filter(selector), expected);
+            assert_eq!(super::filter(selector.parse().unwrap()), expected);
         }
     }
 }

@@ -48,7 +48,8 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     let List { project, all_projects, selector, group, sort, watch, deleted, omit_secrets } =
         options;
     let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
-    let mut terms = vec![if deleted { selector } else { from_selector(&selector) }];
+    let mut terms =
+        vec![if deleted { selector } else { from_selector(crate::selector::parse(&selector)?) }];
     if let Some(group) = group {
         if !all_projects && !session.stale {
             // A mistyped name is an error, not an empty list.

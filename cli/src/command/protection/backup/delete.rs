@@ -36,6 +36,10 @@ pub(super) async fn run(session: &Session, options: Options) -> Result<()> {
     if let Some(id) = id {
         return delete_by_id(session, &project, &id, confirm).await;
     }
+    if let Some(filter) = &filter {
+        crate::selector::parse_for_change(filter)?;
+    }
+
     let mut backups =
         list(session, project.clone(), vm.unwrap_or_default(), filter.unwrap_or_default()).await?;
     let matched = backups.len();

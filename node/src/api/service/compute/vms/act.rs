@@ -69,8 +69,11 @@ fn select_vms<'a>(
         };
         return message.vms.iter().map(named).collect();
     }
-    let (filter, terms) =
-        (Filter::parse(&message.filter, MESSAGE)?, SearchTerms::parse("query", &message.query)?);
+    let terms = SearchTerms::parse("query", &message.query)?;
+    let filter = match message.filter.as_str() {
+        "" => Filter::default(),
+        text => Filter::parse_for_change(text, MESSAGE)?,
+    };
     if filter.is_empty() && terms.is_empty() {
         return Err(invalid("filter", "is empty; `name:` selects all VMs"));
     }
