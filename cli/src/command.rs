@@ -219,7 +219,10 @@ impl Command {
         matches!(self, Command::Apply(_))
             || matches!(self, Command::Delete(it) if !it.dry_run)
             || matches!(self, Command::Vm(verb) if verb.changes_many())
-            || matches!(self, Command::Snapshot(snapshot::Verb::Create { selector: Some(_), .. }))
+            || matches!(self, Command::Snapshot(snapshot::Verb::Create { selecting, .. }) if selecting.has_selector())
+            || matches!(self, Command::Snapshot(snapshot::Verb::Delete { which, .. }) if which.selecting.has_selector())
+            || matches!(self, Command::Backup(backup::Verb::Create { selection, .. }) if !selection.is_one_name())
+            || matches!(self, Command::Replica(replica::Verb::Update(selection)) if !selection.is_one_name())
             || matches!(self, Command::Advice(verb) if verb.changes_many())
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
     }

@@ -9,7 +9,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{Session, exit::Exit, output::plain};
+use crate::{Session, command::compute::vm::Target, exit::Exit, output::plain};
 
 /// The progress bar of a transfer.
 pub(crate) struct TransferBar(ProgressBar);
@@ -157,6 +157,19 @@ impl Session {
         let mut result = serde_json::to_value(outcome)?;
         result["name"] = name.into();
         self.finish_with(&format!("VM {name} {done}"), outcome, result).await
+    }
+
+    /// Like `finish_vm`, for one of the VMs that a command has selected.
+    pub(crate) async fn finish_target(
+        &self,
+        vm: &Target,
+        what: &str,
+        outcome: &v1::Outcome,
+    ) -> Result<()> {
+        let mut result = serde_json::to_value(outcome)?;
+        result["name"] = vm.name.clone().into();
+        result["project"] = vm.project.clone().into();
+        self.finish_with(what, outcome, result).await
     }
 
     async fn finish_with(&self, what: &str, outcome: &v1::Outcome, result: Value) -> Result<()> {

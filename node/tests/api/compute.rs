@@ -37,6 +37,7 @@ pub(crate) mod relay;
 pub(crate) mod rented_hosts;
 pub(crate) mod restart;
 mod restored_disks;
+mod selectors;
 mod setup;
 pub(crate) mod unreachable_host;
 pub(crate) mod vm_changes;

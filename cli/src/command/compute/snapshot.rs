@@ -12,7 +12,7 @@ use client::v1::{self, snapshots_client::SnapshotsClient};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::vm::{Project, for_each, selected_names};
+use super::vm::{Change, Project, Response, Selecting, Target, change_all, for_each};
 use crate::{
     Session, all_pages, call, change,
     command::protection::backup::short_id,
@@ -31,15 +31,24 @@ pub struct SnapshotRef {
     project: Project,
 }
 
-impl SnapshotRef {
-    fn request(self, session: &Session) -> v1::SnapshotRequest {
-        v1::SnapshotRequest {
-            mutation: None,
-            project: self.project.resolve(session),
-            vm: self.vm,
-            snapshot: self.snapshot,
-            discard_memory: false,
-        }
+/// A snapshot of one VM, or those with the same name of several.
+#[derive(Args, Clone, Debug)]
+pub struct Snapshots {
+    /// The name or id of the VM. Leave it out with --selector.
+    vm: String,
+    /// The name of the snapshot.
+    #[arg(required_unless_present = "selector", conflicts_with = "selector")]
+    snapshot: Option<String>,
+    #[command(flatten)]
+    pub(crate) selecting: Selecting,
+}
+
+impl Snapshots {
+    /// Returns the VMs, and the name of the snapshot.
+    async fn resolve(self, session: &Session) -> Result<(Vec<Target>, String)> {
+        let mut arguments = Vec::from_iter([self.vm].into_iter().chain(self.snapshot));
+        let vms = self.selecting.take_targets(session, &mut arguments).await?;
+        Ok((vms, arguments.pop().unwrap_or_default()))
     }
 }
 
@@ -54,17 +63,14 @@ pub enum Verb {
         after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron snapshot create web logged-in --memory\n  novacron snapshot create -l tier=gold before-upgrade\n  novacron vm rollback web before-upgrade"
     )]
     Create {
-        /// The name or id of the VM. With --selector it is left out.
+        /// The name or id of the VM. Leave it out with --selector.
         #[arg(required_unless_present = "selector")]
         vm: Option<String>,
         /// The name of the snapshot. Default: the time in UTC, as in 20260302-091407.
         #[arg(conflicts_with = "selector")]
         name: Option<String>,
-        /// Take a snapshot of each VM that matches a filter, such as `tier=gold`, one after the other.
-        #[arg(short = 'l', long, value_name = "VM_FILTER")]
-        selector: Option<String>,
         #[command(flatten)]
-        project: Project,
+        selecting: Selecting,
         /// Fail if the guest agent cannot freeze the file systems.
         #[arg(long)]
         must_freeze: bool,
@@ -88,7 +94,7 @@ pub enum Verb {
     /// Delete a snapshot. The VM keeps its data.
     Delete {
         #[command(flatten)]
-        which: SnapshotRef,
+        which: Snapshots,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -137,22 +143,18 @@ fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create { vm, name, selector, project, must_freeze, memory } => {
-            let (vms, name) = match &selector {
-                Some(filter) => (selected_names(session, &project, filter).await?, vm),
-                None => (Vec::from_iter(vm), name),
-            };
-            let name =
-                name.unwrap_or_else(|| Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string());
+        Verb::Create { vm, name, selecting, must_freeze, memory } => {
+            let mut arguments = Vec::from_iter(vm.into_iter().chain(name));
+            let vms = selecting.take_targets(session, &mut arguments).await?;
+            let now = || Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string();
 
             let request = v1::CreateSnapshotRequest {
-                project: project.resolve(session),
-                name,
+                name: arguments.pop().unwrap_or_else(now),
                 must_freeze,
                 with_memory: memory,
                 ..Default::default()
             };
-            for_each(session, &vms, async |vm| create(session, vm, request.clone()).await).await
+            change_all(session, &vms, &request, Question::IfLosses).await
         }
         Verb::Get(which) => {
             let project = which.project.resolve(session);
@@ -171,22 +173,63 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.rows(&snapshots, &showing(&columns, "PROJECT", all_projects))
         }
         Verb::Delete { which, .. } => {
-            let text = format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm);
-            let question = Question::Ask(&text);
-            let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
-            let request = which.request(session);
-            let outcome =
-                change!(session, SnapshotsClient, delete_snapshot, request, question).await?;
-            session.finish(&done, Some(outcome)).await
+            let (vms, name) = which.resolve(session).await?;
+            let question = match vms.as_slice() {
+                [vm] => format!("Delete snapshot {name} of VM {}?", vm.label),
+                _ => format!("Delete snapshot {name} of {} VMs?", vms.len()),
+            };
+            change_all(session, &vms, &Deletion(name), Question::Ask(&question)).await
         }
     }
 }
 
-async fn create(session: &Session, vm: &str, request: v1::CreateSnapshotRequest) -> Result<()> {
-    let done = format!("snapshot {} of VM {vm} taken", request.name);
-    let request = v1::CreateSnapshotRequest { vm: vm.to_owned(), ..request };
-    let outcome = change!(session, SnapshotsClient, create_snapshot, request).await?;
-    session.finish(&done, Some(outcome)).await
+impl Change for v1::CreateSnapshotRequest {
+    async fn send(
+        &self,
+        session: &Session,
+        vm: &Target,
+        mutation: Option<v1::Mutation>,
+    ) -> Response {
+        let request = v1::CreateSnapshotRequest {
+            mutation,
+            project: vm.project.clone(),
+            vm: vm.vm.clone(),
+            ..self.clone()
+        };
+        call!(session, SnapshotsClient, create_snapshot, request).await
+    }
+
+    fn done(&self, vm: &Target, _: &v1::Outcome) -> String {
+        format!("snapshot {} of VM {} taken", self.name, vm.label)
+    }
+}
+
+/// The deletion of the snapshots with this name.
+struct Deletion(String);
+
+impl Change for Deletion {
+    async fn send(
+        &self,
+        session: &Session,
+        vm: &Target,
+        mutation: Option<v1::Mutation>,
+    ) -> Response {
+        let request = v1::SnapshotRequest { mutation, ..request_for(vm, &self.0) };
+        call!(session, SnapshotsClient, delete_snapshot, request).await
+    }
+
+    fn done(&self, vm: &Target, _: &v1::Outcome) -> String {
+        format!("snapshot {} of VM {} deleted", self.0, vm.label)
+    }
+}
+
+fn request_for(vm: &Target, snapshot: &str) -> v1::SnapshotRequest {
+    v1::SnapshotRequest {
+        project: vm.project.clone(),
+        vm: vm.vm.clone(),
+        snapshot: snapshot.to_owned(),
+        ..Default::default()
+    }
 }
 
 /// Returns the snapshots of a VM, or of all VMs for `-`.
@@ -212,18 +255,27 @@ pub(crate) async fn get(
     Ok(call!(session, SnapshotsClient, get_snapshot, request).await?)
 }
 
-/// Rolls a VM's disks back to a snapshot.
+/// Rolls the disks of VMs back to a snapshot.
 pub(crate) async fn roll_back(
     session: &Session,
-    which: SnapshotRef,
+    which: Snapshots,
     discard_memory: bool,
 ) -> Result<()> {
-    let done = format!("VM {} rolled back", which.vm);
-    let list = format!("novacron snapshot list {}", which.vm);
-    let request = v1::SnapshotRequest { discard_memory, ..which.request(session) };
-    let (project, vm, name) =
-        (request.project.clone(), request.vm.clone(), request.snapshot.clone());
-    let snapshot = get(session, project, vm, name, true).await?;
+    let (vms, name) = which.resolve(session).await?;
+    for_each(session, &vms, async |vm| roll_back_vm(session, vm, &name, discard_memory).await).await
+}
+
+async fn roll_back_vm(
+    session: &Session,
+    vm: &Target,
+    name: &str,
+    discard_memory: bool,
+) -> Result<()> {
+    let done = format!("VM {} rolled back", vm.label);
+    let list = format!("novacron snapshot list {}", vm.name);
+    let snapshot = get(session, vm.project.clone(), vm.vm.clone(), name.to_owned(), true).await?;
+
+    let request = v1::SnapshotRequest { discard_memory, ..request_for(vm, name) };
     let outcome = change!(session, SnapshotsClient, roll_back_vm, request).await?;
     for volume in snapshot.skipped_volumes {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);

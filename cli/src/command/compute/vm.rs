@@ -1,5 +1,6 @@
 //! VMs.
 
+mod action;
 mod adopt;
 mod bulk;
 mod clone;
@@ -25,21 +26,24 @@ mod rebuild;
 pub(crate) mod remote;
 pub(crate) mod schedule;
 mod screen;
+mod selection;
 mod ssh;
 mod update;
 mod verb;
 
 pub use adopt::Adopt;
-pub(super) use bulk::{for_each, selected_names};
+pub(crate) use bulk::{Change, Response, change_all, for_each};
 pub(crate) use columns::COLUMNS;
 pub(crate) use guest::Route;
 pub use migrate::MigrateFlags;
-pub use verb::{Project, Selection, Verb};
+pub(crate) use selection::Target;
+pub use selection::{Selecting, Selection};
+pub use verb::{Project, Verb};
 
 use std::slice;
 
+use action::Action;
 use anyhow::Result;
-use bulk::Action;
 use client::v1::{
     self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
 };
@@ -120,29 +124,30 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Start { selection, boot, discard_memory } => {
             let action = boot.map_or(Action::Start, |_| Action::Rescue);
             if discard_memory {
-                bulk::discard_memory(session, &selection, action).await?;
+                action::discard_memory(session, &selection, action).await?;
             }
-            bulk::apply_to_each(session, selection, action).await
+            action::apply(session, &selection, action).await
         }
         Verb::Stop { selection, force, discard_memory } => {
             if discard_memory {
-                bulk::discard_memory(session, &selection, Action::Stop { force }).await?;
+                action::discard_memory(session, &selection, Action::Stop { force }).await?;
             }
-            bulk::apply_to_each(session, selection, Action::Stop { force }).await
+            action::apply(session, &selection, Action::Stop { force }).await
         }
         Verb::Reboot { selection, force } => {
-            bulk::apply_to_each(session, selection, Action::Reboot { force }).await
+            action::apply(session, &selection, Action::Reboot { force }).await
         }
-        Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
-        Verb::Suspend(selection) => bulk::apply_to_each(session, selection, Action::Suspend).await,
-        Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
+        Verb::Pause(selection) => action::apply(session, &selection, Action::Pause).await,
+        Verb::Suspend(selection) => action::apply(session, &selection, Action::Suspend).await,
+        Verb::Resume(selection) => action::apply(session, &selection, Action::Resume).await,
         Verb::MigrationScript(options) => cloud::print_script(session, options).await,
         Verb::Migrate { selection, flags } => {
-            bulk::apply_to_each(session, selection, Action::Migrate(&flags)).await
+            action::apply(session, &selection, Action::Migrate(&flags)).await
         }
         Verb::Activate(options) => remote::activate(session, options).await,
-        Verb::MoveDisks { name, to, project } => {
-            move_disks::run(session, project.resolve(session), name, to).await
+        Verb::MoveDisks { name, to, selecting } => {
+            let vms = selecting.targets(session, name).await?;
+            for_each(session, &vms, async |vm| move_disks::run(session, vm, &to).await).await
         }
         Verb::Attach { name, volume, project } => {
             volume::attach(session, project.resolve(session), name, volume).await

@@ -14,7 +14,8 @@ use serde_json::Value;
 
 use crate::{
     Session, all_pages, call, change,
-    command::compute::vm::Project,
+    command::compute::vm::{Change, Project, Response, Selection, Target, change_all},
+    confirm::Question,
     exit::Exit,
     output::{Column, at, bytes, column, figure, mib, number, plain, wide, yes_no},
     when,
@@ -23,18 +24,16 @@ use crate::{
 /// Subcommands for backups.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
-    /// Back up all disks of a VM now, even while its guest runs. The backup stays until you delete it.
+    /// Back up all disks of VMs now, even while their guests run. A backup stays until you delete it.
     ///
     /// If the guest has a guest agent, its file systems are frozen for a moment. Otherwise the backup is as after a
     /// power failure.
     #[command(
-        after_help = "Examples:\n  novacron backup create web\n  novacron backup create web --store offsite"
+        after_help = "Examples:\n  novacron backup create web\n  novacron backup create -l tier=gold --store offsite"
     )]
     Create {
-        /// The name or id of the VM.
-        vm: String,
         #[command(flatten)]
-        project: Project,
+        selection: Selection,
         /// The store. Default: that of the VM's policy, or else the only one.
         #[arg(long, value_name = "STORE")]
         store: Option<String>,
@@ -208,31 +207,47 @@ fn describe(backup: &v1::Backup) -> String {
     plain(&format!("backup {id} of VM {} from {taken}", backup.vm))
 }
 
-/// Begins a backup after that of the VM's policy. An upload can take hours, and so outlast a request id.
-async fn create(session: &Session, mut request: v1::CreateBackupRequest) -> Result<v1::Outcome> {
-    let started = std::time::Instant::now();
-    loop {
-        request.mutation = session.client.new_mutation().await?;
-        match call!(session, VmBackupsClient, create_backup, request.clone()).await {
-            Err(error) if error.is_background() && started.elapsed() < session.timeout => {}
-            result => return Ok(result?),
+impl Change for v1::CreateBackupRequest {
+    /// Begins a backup after that of the VM's policy. An upload can take hours, and so outlast a request id.
+    async fn send(
+        &self,
+        session: &Session,
+        vm: &Target,
+        mutation: Option<v1::Mutation>,
+    ) -> Response {
+        let started = std::time::Instant::now();
+        let mut request = v1::CreateBackupRequest {
+            mutation,
+            project: vm.project.clone(),
+            vm: vm.vm.clone(),
+            ..self.clone()
+        };
+
+        loop {
+            match call!(session, VmBackupsClient, create_backup, request.clone()).await {
+                Err(error) if error.is_background() && started.elapsed() < session.timeout => {}
+                response => return response,
+            }
+
+            let new = session.client.new_mutation().await?.unwrap_or_default();
+            let mutation = request.mutation.get_or_insert_default();
+            mutation.request_id = new.request_id;
+            mutation.since_revision = new.since_revision;
         }
+    }
+
+    fn done(&self, vm: &Target, outcome: &v1::Outcome) -> String {
+        format!("backup {} of VM {} created", short_id(&outcome.object), vm.label)
     }
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create { vm, project, store, must_freeze } => {
-            let request = v1::CreateBackupRequest {
-                mutation: None,
-                project: project.resolve(session),
-                vm: vm.clone(),
-                store: store.unwrap_or_default(),
-                must_freeze,
-            };
-            let outcome = create(session, request).await?;
-            let done = format!("backup {} of VM {vm} created", short_id(&outcome.object));
-            session.finish(&done, Some(outcome)).await
+        Verb::Create { selection, store, must_freeze } => {
+            let store = store.unwrap_or_default();
+            let request = v1::CreateBackupRequest { store, must_freeze, ..Default::default() };
+            change_all(session, &selection.targets(session).await?, &request, Question::IfLosses)
+                .await
         }
         Verb::List { vm: Some(path), project, all_projects: false, selector, files }
             if path.contains(':') && selector.is_empty() =>

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::{
     Session, all_pages, call, change,
-    command::compute::vm::Project,
+    command::compute::vm::{self, Project, Selection},
     confirm::{Confirm, Question},
     exit::Exit,
     output::{Column, Format, at, bytes, column, number, plain, showing, wide},
@@ -29,8 +29,8 @@ pub enum Verb {
     },
     /// Show one VM's replica.
     Get(Target),
-    /// Update a VM's replica now, and wait until it has all that the guest has written so far.
-    Update(Target),
+    /// Update the replicas of VMs now, and wait until they have all that the guests have written so far.
+    Update(Selection),
     /// Restart a VM of a lost host from its replica, although that is older than its policy allows.
     Accept {
         #[command(flatten)]
@@ -89,7 +89,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.rows(&rows, &showing(COLUMNS, "PROJECT", all_projects))
         }
         Verb::Get(target) => session.output.row(&get(session, target).await?, COLUMNS),
-        Verb::Update(target) => update(session, target).await,
+        Verb::Update(selection) => {
+            let vms = selection.targets(session).await?;
+            vm::for_each(session, &vms, async |vm| update(session, vm).await).await
+        }
         Verb::Accept { target, .. } => {
             let v1::Replica { project, vm, state, age_seconds, .. } = get(session, target).await?;
             let mut question = Question::IfLosses;
@@ -111,17 +114,27 @@ async fn get(session: &Session, Target { vm, project }: Target) -> Result<v1::Re
     Ok(call!(session, ReplicasClient, get_replica, request).await?)
 }
 
-async fn update(session: &Session, target: Target) -> Result<()> {
+async fn update(session: &Session, target: &vm::Target) -> Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(250);
-    let (Target { vm, project }, begun) = (target.clone(), Instant::now());
-    let project = project.resolve(session);
-    let request = v1::UpdateReplicaRequest { mutation: None, project, vm: vm.clone() };
+    let vm = &target.label;
+    let begun = Instant::now();
+    let status = v1::GetReplicaRequest {
+        project: target.project.clone(),
+        vm: target.vm.clone(),
+        freshness: None,
+    };
+
+    let request = v1::UpdateReplicaRequest {
+        mutation: None,
+        project: target.project.clone(),
+        vm: target.vm.clone(),
+    };
     let outcome = change!(session, ReplicasClient, update_replica, request).await?;
     if session.no_wait {
         return session.report(&format!("update of the replica of VM {vm} requested"), outcome);
     }
     loop {
-        let replica = get(session, target.clone()).await?;
+        let replica = call!(session, ReplicasClient, get_replica, status.clone()).await?;
         if replica.updated_revision > outcome.revision {
             return session.report(&format!("replica of VM {vm} updated"), replica);
         }

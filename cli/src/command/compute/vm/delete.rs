@@ -4,16 +4,12 @@ use anyhow::Result;
 use clap::Args;
 use client::v1;
 
-use super::{
-    COLUMNS, Selection,
-    bulk::{Action, apply_to_each, check_each, ensure_not_empty, selected_vms, send_to_each},
-    deleted,
-};
+use super::{Action, COLUMNS, Selection, Target, bulk, deleted, selection::ALL_PROJECTS};
 use crate::{
     Session,
     command::compute::snapshot,
     confirm::{Confirm, Question},
-    output::plain,
+    output::showing,
 };
 
 /// The options of `vm delete`.
@@ -33,31 +29,27 @@ pub struct Delete {
 
 pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
     let Delete { selection, confirm, dry_run, now } = options;
-    ensure_not_empty(&selection)?;
+    let project = selection.project(session)?;
     if dry_run {
         return show_dry_run(session, &selection, now).await;
     }
-    let vms = match selected_vms(session, &selection, true).await {
-        Ok(vms) => vms,
-        Err(error) if confirm.is_interactive() => return Err(error),
-        // `each` reports a missing VM, and deletes the others.
-        Err(_) => Vec::new(),
-    };
-    for vm in vms.iter().filter(|vm| vm.adopted) {
-        eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.name);
-    }
-    let project = selection.project.resolve(session);
-    if confirm.is_interactive() {
-        // Delete only the confirmed VMs, not others that match the filter by now.
-        let names: Vec<_> = vms.iter().map(|vm| vm.name.clone()).collect();
-        let checked = check_each(session, &project, &names, Action::Delete { now }).await;
 
-        let question = confirmation_prompt(session, &project, &vms, now).await?;
-        session.confirm_change(&checked.outcome, Question::Ask(&question)).await?;
-        send_to_each(session, &project, names, Action::Delete { now }, Some(checked)).await?;
-    } else {
-        apply_to_each(session, selection, Action::Delete { now }).await?;
+    // Only these VMs are deleted, and not others that match the filter by the time of the answer.
+    let (vms, targets) = match selection.vms(session, true).await {
+        Ok(vms) => (vms.clone(), selection.targets_of(&vms)),
+        Err(error) if confirm.is_interactive() => return Err(error),
+        // A missing VM is reported, and the others are deleted.
+        Err(_) => (Vec::new(), selection.targets(session).await?),
+    };
+    for (_, vm) in vms.iter().zip(&targets).filter(|(vm, _)| vm.adopted) {
+        eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.label);
     }
+
+    let mut question = String::new();
+    if confirm.is_interactive() {
+        question = confirmation_prompt(session, &project, &vms, &targets, now).await?;
+    }
+    bulk::change_all(session, &targets, &Action::Delete { now }, Question::Ask(&question)).await?;
 
     if !now && !session.no_wait && session.output.is_table() {
         deleted::hint_at_undelete(session, project, &vms).await;
@@ -67,19 +59,20 @@ pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
 
 /// Lists the selected VMs, with what their deletion takes along and what the cluster would refuse.
 async fn show_dry_run(session: &Session, selection: &Selection, now: bool) -> Result<()> {
-    let vms = selected_vms(session, selection, !session.output.shows_secrets()).await?;
-    session.output.rows(&vms, COLUMNS)?;
+    let vms = selection.vms(session, !session.output.shows_secrets()).await?;
+    let is_everywhere = selection.project(session)? == ALL_PROJECTS;
+    session.output.rows(&vms, &showing(COLUMNS, "PROJECT", is_everywhere))?;
     if !session.output.is_table() {
         return Ok(());
     }
 
-    let names: Vec<String> = vms.into_iter().map(|vm| vm.name).collect();
-    let checked =
-        check_each(session, &selection.project.resolve(session), &names, Action::Delete { now })
-            .await;
-    session.warn_of(&checked.outcome);
-    for (name, refusal) in checked.refusals {
-        eprintln!("warning: VM {name} would not be deleted: {}", plain(&refusal.to_string()));
+    let targets = selection.targets_of(&vms);
+    let dry_runs = bulk::check_all(session, &targets, &Action::Delete { now }).await;
+    session.warn_of(&bulk::joined(&dry_runs));
+    for (vm, dry_run) in targets.iter().zip(dry_runs) {
+        if let Err(refusal) = dry_run {
+            eprintln!("warning: VM {} would not be deleted: {refusal}", vm.label);
+        }
     }
     Ok(())
 }
@@ -88,23 +81,28 @@ async fn confirmation_prompt(
     session: &Session,
     project: &str,
     vms: &[v1::Vm],
+    targets: &[Target],
     now: bool,
 ) -> Result<String> {
-    let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
     let snapshots = snapshot::list(session, project.to_owned(), "-".to_owned(), true).await?;
+    let snapshots = snapshots.iter().filter_map(|snapshot| {
+        let vm =
+            targets.iter().find(|vm| vm.project == snapshot.project && vm.name == snapshot.vm)?;
+        Some(format!("{}/{}", vm.label, snapshot.name))
+    });
+    let phases =
+        targets.iter().zip(vms).map(|(target, vm)| format!("{} ({})", target.label, vm.phase));
 
-    let snapshots = snapshots.iter().filter(|snapshot| is_selected(&snapshot.vm));
-    let snapshots = snapshots.map(|snapshot| format!("{}/{}", snapshot.vm, snapshot.name));
-    let lists: [(&str, Vec<String>); 2] = [
-        ("VMs", vms.iter().map(|vm| format!("{} ({})", vm.name, vm.phase)).collect()),
-        ("Snapshots deleted too", snapshots.collect()),
-    ];
+    let lists: [(&str, Vec<String>); 2] =
+        [("VMs", phases.collect()), ("Snapshots deleted too", snapshots.collect())];
     let lists = lists.iter().filter(|(_, names)| !names.is_empty());
     let mut lines: Vec<String> =
         lists.map(|(heading, names)| format!("{heading}: {}", abbreviate(names))).collect();
+
     let end = if now { " for good?" } else { "?" };
     lines.push(match vms {
-        [vm] => format!("Delete VM {} of project {project} and its disks{end}", vm.name),
+        [vm] => format!("Delete VM {} of project {} and its disks{end}", vm.name, vm.project),
+        _ if project == ALL_PROJECTS => format!("Delete {} VMs and their disks{end}", vms.len()),
         _ => format!("Delete {} VMs of project {project} and their disks{end}", vms.len()),
     });
     Ok(lines.join("\n"))

@@ -125,7 +125,13 @@ pub(super) async fn hint_at_undelete(session: &Session, project: String, vms: &[
 
 fn undo_text(kept: &[v1::DeletedVm], deleted: usize, default_project: &str) -> Option<String> {
     let v1::DeletedVm { name, project, .. } = kept.first()?;
-    let option = if project == default_project { String::new() } else { format!(" -p {project}") };
+    let option = if kept.iter().any(|row| row.project != *project) {
+        " -A".to_owned()
+    } else if project == default_project {
+        String::new()
+    } else {
+        format!(" -p {project}")
+    };
     Some(match deleted {
         1 => format!("`novacron vm undelete {name}{option}` brings it back, for up to a day"),
         _ => format!(

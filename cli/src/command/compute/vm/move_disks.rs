@@ -3,25 +3,24 @@
 use anyhow::Result;
 use client::v1::{self, vms_client::VmsClient};
 
-use super::look_up;
+use super::{Target, look_up};
 use crate::{Session, change, command::compute::volume};
 
 /// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
 pub(super) async fn run(
     session: &Session,
-    project: String,
-    name: String,
-    to: volume::Destination,
+    target: &Target,
+    to: &volume::Destination,
 ) -> Result<()> {
-    let vm = look_up(session, &project, &name).await?;
-    let volumes = volume::list_all(session, &project).await?;
+    let vm = look_up(session, &target.project, &target.vm).await?;
+    let volumes = volume::list_all(session, &target.project).await?;
     let pool = to.pool(vm.spec.as_ref().map_or("", |spec| &spec.pool));
     let is_left = |it: &v1::Volume| !to.stays() && it.pool != pool || to.encrypt && !it.encrypt;
     let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && is_left(it)).collect();
     let request = v1::MoveVmDisksRequest {
         mutation: None,
-        project,
-        vm: name.clone(),
+        project: target.project.clone(),
+        vm: target.vm.clone(),
         pool,
         encrypt: to.encrypt,
     };
@@ -30,5 +29,7 @@ pub(super) async fn run(
         let done = if to.encrypt && !volume.encrypt { "encrypted" } else { "moved" };
         eprintln!("warning: volume {} is not {done}; use `novacron volume move`", volume.name);
     }
-    session.finish(&format!("disks of VM {name} {}", to.result()), Some(outcome)).await
+    session
+        .finish_target(target, &format!("disks of VM {} {}", target.label, to.result()), &outcome)
+        .await
 }

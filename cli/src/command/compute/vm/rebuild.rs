@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
 
-use super::{Project, create::user_data_with_keys, look_up};
+use super::{Selecting, Target, create::user_data_with_keys, for_each, look_up};
 use crate::{
     Session, change,
     confirm::{Confirm, Question},
@@ -18,9 +18,10 @@ use crate::{
 #[derive(Args, Clone, Debug)]
 pub struct Rebuild {
     /// The name or id of the VM.
-    name: String,
+    #[arg(required_unless_present = "selector", conflicts_with = "selector")]
+    name: Option<String>,
     #[command(flatten)]
-    project: Project,
+    pub(super) selecting: Selecting,
     /// The image for the new root disk. Default: the VM's image.
     #[arg(long, value_name = "NAME")]
     image: Option<String>,
@@ -35,7 +36,7 @@ pub struct Rebuild {
 }
 
 pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
-    let Rebuild { name, project, image, user_data, ssh_keys, .. } = options;
+    let Rebuild { name, selecting, image, user_data, ssh_keys, .. } = options;
     let (user_data, user_data_bytes) = match user_data {
         Some(path) => {
             let (text, bytes) = user_data::read_and_check(&path)?;
@@ -44,7 +45,20 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
         None if ssh_keys.is_empty() => (None, Vec::new()),
         None => (Some(user_data_with_keys(session, &ssh_keys).await?), Vec::new()),
     };
-    let vm = look_up(session, &project.resolve(session), &name).await?;
+    let request = v1::RebuildVmRequest { user_data, user_data_bytes, ..Default::default() };
+
+    let vms = selecting.targets(session, name).await?;
+    for_each(session, &vms, async |vm| rebuild(session, vm, image.clone(), request.clone()).await)
+        .await
+}
+
+async fn rebuild(
+    session: &Session,
+    target: &Target,
+    image: Option<String>,
+    request: v1::RebuildVmRequest,
+) -> Result<()> {
+    let vm = look_up(session, &target.project, &target.vm).await?;
     let image = image.unwrap_or(vm.spec.unwrap_or_default().image);
     let question = format!(
         "Power off VM {} of project {}, and replace its root disk with image {}?",
@@ -54,14 +68,11 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
     );
     let question = Question::Ask(&question);
     let request = v1::RebuildVmRequest {
-        mutation: None,
         project: vm.project,
         // The id, since another VM may have got the name while the question was open.
         name: vm.id,
         image,
-        user_data,
-        user_data_bytes,
-        etag: 0,
+        ..request
     };
     let outcome = change!(session, VmsClient, rebuild_vm, request, question).await?;
     session.finish_vm(&vm.name, "rebuilt", &outcome).await?;

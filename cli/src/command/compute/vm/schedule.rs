@@ -6,7 +6,7 @@ use client::v1;
 use domain::schedule::Schedule as Times;
 use jiff::Timestamp;
 
-use super::{Project, look_up};
+use super::{Selecting, Target, for_each, look_up};
 use crate::{Session, command::apply::Change, output::plain};
 
 /// The options of `vm schedule`.
@@ -15,22 +15,33 @@ use crate::{Session, command::apply::Change, output::plain};
     after_help = "Examples:\n  novacron vm schedule dev \"mon-fri 7-20\" --time-zone Europe/Berlin\n  novacron vm schedule dev none"
 )]
 pub struct Schedule {
-    /// The name or id of the VM.
+    /// The name or id of the VM. Leave it out with --selector.
     name: String,
     /// The days and hours at which it runs, such as "mon-fri 7-20"; `none` for no schedule.
-    #[arg(required = true)]
+    #[arg(required_unless_present = "selector")]
     times: Vec<String>,
     /// The time zone, such as Europe/Berlin. Default: that of its present schedule, or UTC.
     #[arg(long, value_name = "ZONE")]
     time_zone: Option<String>,
     #[command(flatten)]
-    project: Project,
+    pub(super) selecting: Selecting,
 }
 
 pub(super) async fn run(session: &Session, options: Schedule) -> Result<()> {
-    let Schedule { name, times, time_zone, project } = options;
-    let v1::Vm { project, name, schedule: old, .. } =
-        look_up(session, &project.resolve(session), &name).await?;
+    let Schedule { name, mut times, time_zone, selecting } = options;
+    times.insert(0, name);
+
+    let vms = selecting.take_targets(session, &mut times).await?;
+    for_each(session, &vms, async |vm| set(session, vm, &times, time_zone.clone()).await).await
+}
+
+async fn set(
+    session: &Session,
+    vm: &Target,
+    times: &[String],
+    time_zone: Option<String>,
+) -> Result<()> {
+    let v1::Vm { project, name, schedule: old, .. } = look_up(session, &vm.project, &vm.vm).await?;
     let time_zone = time_zone.or(old.map(|old| old.time_zone)).unwrap_or_default();
     let schedule =
         (times != ["none"]).then(|| v1::VmSchedule { times: times.join(" "), time_zone });

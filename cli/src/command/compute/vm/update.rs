@@ -4,7 +4,7 @@ use anyhow::{Context, Error, Result, ensure};
 use clap::Args;
 use client::v1::{self, volumes_client::VolumesClient};
 
-use super::{Project, for_each, get, is_attached, replace_spec, selected_names};
+use super::{Selection, Target, for_each, get, is_attached, replace_spec};
 use crate::{
     Session, call, change,
     command::compute::volume,
@@ -17,14 +17,8 @@ use crate::{
 #[derive(Args, Clone, Debug)]
 #[command(mut_args(help::for_update))]
 pub struct Update {
-    /// Names or ids of VMs.
-    #[arg(value_name = "VM", required_unless_present = "selector")]
-    names: Vec<String>,
-    /// Change all VMs that match a filter, such as `labels.tier=gold`.
-    #[arg(short = 'l', long, value_name = "FILTER", conflicts_with = "names")]
-    selector: Option<String>,
     #[command(flatten)]
-    project: Project,
+    selection: Selection,
     #[command(flatten)]
     spec: Box<SpecFlags>,
     /// Add an empty disk of this size: MiB, or with a unit as in 20G; repeat for more. It is a volume in the VM's pool,
@@ -43,7 +37,7 @@ pub struct Update {
 
 impl Update {
     pub(super) const fn changes_many(&self) -> bool {
-        self.names.len() != 1
+        !self.selection.is_one_name()
     }
 }
 
@@ -57,15 +51,12 @@ pub(super) async fn run(session: &Session, options: Update) -> Result<()> {
         return Err(Exit::Usage(text.to_owned()).into());
     }
 
-    let names = match &options.selector {
-        Some(filter) => selected_names(session, &options.project, filter).await?,
-        None => options.names.clone(),
-    };
-    for_each(session, &names, async |name| update(session, name, &options).await).await
+    let vms = options.selection.targets(session).await?;
+    for_each(session, &vms, async |vm| update(session, vm, &options).await).await
 }
 
-async fn update(session: &Session, name: &str, options: &Update) -> Result<()> {
-    let vm = get(session, &options.project.resolve(session), name).await?;
+async fn update(session: &Session, target: &Target, options: &Update) -> Result<()> {
+    let vm = get(session, &target.project, &target.vm).await?;
     let mut spec = vm.spec.clone().unwrap_or_default();
     options.spec.clone().apply_to(&mut spec)?;
     options.nics.apply_to(&vm.macs, &mut spec)?;
@@ -111,7 +102,7 @@ async fn update(session: &Session, name: &str, options: &Update) -> Result<()> {
     let has_changed = changes_spec || !added.is_empty() || !removed.is_empty();
     if has_changed || failure.is_none() {
         let done = if has_changed { "updated" } else { "unchanged" };
-        session.finish_vm(name, done, &outcome).await?;
+        session.finish_target(target, &format!("VM {} {done}", target.label), &outcome).await?;
     }
     if !added.is_empty() {
         session.add_to_result("volumes", added);

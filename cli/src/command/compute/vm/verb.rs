@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 
 use super::{
-    Adopt, MigrateFlags,
+    Adopt, MigrateFlags, Selecting, Selection,
     clone::CloneVm,
     create::Create,
     delete::Delete,
@@ -35,19 +35,11 @@ impl Project {
         session.chosen_project.get_or_init(|| project.to_owned());
         project.to_owned()
     }
-}
 
-/// A selection of VMs, by name or by filter.
-#[derive(Clone, Debug, Args)]
-pub struct Selection {
-    /// Names or ids of VMs.
-    #[arg(value_name = "VM")]
-    pub(super) names: Vec<String>,
-    /// Select all VMs that match a filter, such as `labels.tier=gold AND phase=running`.
-    #[arg(short = 'l', long = "selector", value_name = "FILTER", conflicts_with = "names")]
-    pub(super) selector: Option<String>,
-    #[command(flatten)]
-    pub(super) project: Project,
+    /// Whether the option or its variable names a project.
+    pub(super) const fn is_chosen(&self) -> bool {
+        self.project.is_some()
+    }
 }
 
 /// Subcommands for VMs.
@@ -302,11 +294,12 @@ pub enum Verb {
     )]
     MoveDisks {
         /// The name or id of the VM.
-        name: String,
+        #[arg(required_unless_present = "selector", conflicts_with = "selector")]
+        name: Option<String>,
         #[command(flatten)]
         to: Destination,
         #[command(flatten)]
-        project: Project,
+        selecting: Selecting,
     },
     /// Attach a volume to a VM, even while its guest runs.
     #[command(
@@ -338,7 +331,7 @@ pub enum Verb {
     #[command(after_help = "Example:\n  novacron vm rollback web before-upgrade")]
     Rollback {
         #[command(flatten)]
-        which: snapshot::SnapshotRef,
+        which: snapshot::Snapshots,
         /// Boot the guest, even if the snapshot has memory. The snapshot keeps it.
         #[arg(long)]
         discard_memory: bool,
@@ -359,9 +352,23 @@ pub enum Verb {
 }
 
 impl Verb {
+    /// The options of a command that takes one VM, or a selector.
+    const fn selecting(&self) -> Option<&Selecting> {
+        if let Verb::Rebuild(Rebuild { selecting, .. })
+        | Verb::Move(super::move_project::Move { selecting, .. })
+        | Verb::Schedule(super::schedule::Schedule { selecting, .. })
+        | Verb::MoveDisks { selecting, .. }
+        | Verb::Rollback { which: snapshot::Snapshots { selecting, .. }, .. } = self
+        {
+            return Some(selecting);
+        }
+        None
+    }
+
     /// Whether the command changes a selection of VMs.
     pub(crate) fn changes_many(&self) -> bool {
         matches!(self, Verb::Update(update) if update.changes_many())
+            || self.selecting().is_some_and(Selecting::has_selector)
             || matches!(
                 self,
                 Verb::Start { .. }
