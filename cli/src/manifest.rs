@@ -4,14 +4,11 @@ pub(crate) mod dialect;
 mod field;
 mod file;
 mod other;
-mod space;
 mod tree;
 pub(crate) mod vm_group;
 
 pub(crate) use file::{read, read_keys};
 pub(crate) use other::Described;
-pub(crate) use space::find_unusual_space;
-pub(crate) use tree::{LineError, document_starts};
 
 use std::collections::BTreeMap;
 
@@ -21,7 +18,6 @@ use domain::{patch::Patch, schedule::Schedule};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::spec::{network_config, user_data};
 use field::{Field, Problems};
 use tree::Node;
 use vm_group::GroupManifest;
@@ -86,7 +82,7 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifes
         let Some(read) = Document::parse(fields, node, &path, project, problems) else { return };
         claim(&read.project, &read.name, problems);
         if is_group {
-            return all.groups.push(GroupManifest::check(read, node, &path, problems));
+            return all.groups.push(GroupManifest::new(read));
         }
         let Some(kind) = kind else {
             return all.vms.extend(VmManifest::check(read, node, &path, problems));
@@ -154,7 +150,7 @@ impl Document {
 }
 
 impl VmManifest {
-    /// Checks that a VM has a spec, and that cloud-init can read its files.
+    /// Checks that a VM has a spec, and reads its schedule.
     fn check(read: Document, vm: &Node, path: &str, problems: &mut Problems) -> Option<VmManifest> {
         let Document { project, name, spec, schedule } = read;
         let Some(fields) = spec else {
@@ -162,13 +158,6 @@ impl VmManifest {
             problems.add(vm.line, &format!("{path}.spec"), problem);
             return None;
         };
-        check_cloud_init(
-            &fields,
-            &format!("VM {name}"),
-            vm.field("spec").unwrap_or(vm),
-            &format!("{path}.spec"),
-            problems,
-        );
         let schedule = read_schedule(schedule).unwrap_or_else(|problem| {
             problems.add(
                 vm.field("schedule").unwrap_or(vm).line,
@@ -189,31 +178,6 @@ impl VmManifest {
     pub(crate) fn spec(&self, old: Option<&v1::VmSpec>) -> Result<v1::VmSpec> {
         merged_spec(&self.fields, old)
             .with_context(|| format!("the spec of VM {} is not valid", self.name))
-    }
-}
-
-/// Checks that cloud-init can read the files in the `fields` of a spec.
-fn check_cloud_init(
-    fields: &Map<String, Value>,
-    owner: &str,
-    spec: &Node,
-    path: &str,
-    problems: &mut Problems,
-) {
-    let text_of = |field: &str| fields.get(field).and_then(Value::as_str).unwrap_or_default();
-    let checks = [
-        ("userData", "user data", user_data::check(text_of("userData").as_bytes())),
-        ("networkConfig", "network configuration", network_config::check(text_of("networkConfig"))),
-    ];
-    for (field, what, checked) in checks {
-        match checked {
-            Ok(None) => {}
-            Ok(Some(warning)) => eprintln!("warning: the {what} of {owner}: {warning}"),
-            Err(error) => {
-                let line = spec.field(field).unwrap_or(spec).line;
-                problems.add(line, &format!("{path}.{field}"), format!("in its {error}"));
-            }
-        }
     }
 }
 

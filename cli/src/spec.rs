@@ -4,7 +4,7 @@ pub(crate) mod disk_limits;
 pub(crate) mod hardware;
 pub(crate) mod help;
 mod labels;
-pub(crate) mod network_config;
+mod network_config;
 pub(crate) mod nic;
 pub(crate) mod place;
 pub(crate) mod restore;
@@ -316,10 +316,10 @@ impl SpecFlags {
         }
         nic::apply(self.nics, &self.publish, spec)?;
         if let Some(path) = self.user_data {
-            (spec.user_data, spec.user_data_bytes) = user_data::read_and_check(&path)?;
+            (spec.user_data, spec.user_data_bytes) = user_data::read(&path)?;
         }
         if let Some(path) = self.network_config {
-            spec.network_config = network_config::read_and_check(&path)?;
+            spec.network_config = network_config::read(&path)?;
         }
         self.rent.apply_to(&mut spec.rent)?;
         self.hardware.apply_to(spec)?;

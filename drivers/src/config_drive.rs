@@ -5,16 +5,24 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use serde_json::{Map, Value, json};
+use serde_saphyr::DuplicateKeyPolicy;
 
 /// The keys of a NIC that cloudbase-init can follow.
 const NIC_KEYS: &str =
     "match set-name optional dhcp4 dhcp6 addresses gateway4 gateway6 routes nameservers mtu";
 
+/// Parses YAML. As in cloud-init, the last of two equal keys counts.
+#[must_use]
+pub fn load(text: &str) -> Option<Value> {
+    let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
+    serde_saphyr::from_str_with_options(text, options).ok()
+}
+
 /// Returns `meta_data.json`, with the SSH keys and the password from a cloud-config.
 #[must_use]
 pub fn meta_data(id: &str, name: &str, user_data: &str) -> Value {
     let config = Some(user_data).filter(|it| it.starts_with("#cloud-config"));
-    let config: Value = config.and_then(|it| serde_saphyr::from_str(it).ok()).unwrap_or_default();
+    let config: Value = config.and_then(load).unwrap_or_default();
     let mut meta = json!({ "uuid": id, "name": name, "hostname": name });
 
     let keys = (0..).zip(list(&config["ssh_authorized_keys"]));
@@ -39,7 +47,7 @@ pub fn meta_data(id: &str, name: &str, user_data: &str) -> Value {
 /// # Errors
 /// If Windows could not follow all of it.
 pub fn network_data(config: &str, macs: &[String]) -> Result<Value, String> {
-    let config: Value = serde_saphyr::from_str(config).map_err(|_| "it is not YAML")?;
+    let config = load(config).ok_or("it is not YAML")?;
     let config = config.get("network").unwrap_or(&config);
     if config["version"] != 2 {
         return Err("Windows needs `version: 2`".to_owned());
@@ -131,7 +139,8 @@ mod tests {
 
     #[test]
     fn logins_come_from_a_cloud_config() {
-        let config = "#cloud-config\npassword: 1234\nssh_authorized_keys: [ssh-ed25519 AAAA]\n";
+        let config =
+            "#cloud-config\npassword: 1\npassword: 1234\nssh_authorized_keys: [ssh-ed25519 AAAA]\n";
         let meta = meta_data("7", "ad", config);
         assert_eq!(
             (&meta["public_keys"], &meta["admin_pass"]),

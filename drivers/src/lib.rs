@@ -21,6 +21,7 @@ mod observation;
 mod problem;
 mod transfer;
 
+pub mod cloud_init;
 pub mod config_drive;
 pub mod conformance;
 pub mod device;

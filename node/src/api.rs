@@ -29,6 +29,7 @@ mod rest;
 mod background;
 mod caller_store;
 mod change;
+mod cloud_init;
 mod mask;
 mod relay;
 mod visible;

@@ -10,6 +10,7 @@ IMAGE = "${novacron_image.os.name}"
 SMALL = {"image": IMAGE, "vcpus": 1, "memory_mib": 64}
 # An import of a group shows its hardware version, so a template without one would get an update that changes nothing.
 MEMBER = {**SMALL, "hardware_version": 1}
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
 DATA = f"#cloud-config\npassword: {SECRET}\n"
 
 

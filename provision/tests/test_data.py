@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from conftest import dev_cluster, get, novacron, run
-from examples import SMALL, in_days, ref
+from examples import KEY, SMALL, in_days, ref
 
 IMAGE = {"image.os": {"name": "os"}}
 VM = {**SMALL, "name": "db", "root_disk_mib": 16}
@@ -89,7 +89,7 @@ def test_no_command_makes_the_next_plan_destroy_a_disk(tofu):
         | {
             "vm.db": {**VM, "user_data": "#!/one", "disks": [{"size_mib": 16}], "on_image_change": "rebuild"},
             "vm.wo": {**VM, "name": "wo", "user_data_wo": "#!/one", "encrypt": False},
-            "vm.keys": {**VM, "name": "keys", "ssh_keys": ["ssh-ed25519 AAAA one"]},
+            "vm.keys": {**VM, "name": "keys", "ssh_keys": [f"{KEY} one"]},
             "vm.gold": {**VM, "name": "gold"},
             "snapshot.one": {"name": "one", "vm": ref("vm.gold")},
             "vm.clone": {**VM, "name": "clone", "from": {"vm": ref("vm.gold"), "snapshot": ref("snapshot.one")}},
@@ -139,7 +139,7 @@ def test_ignored_secrets_stay(tofu, ignored):
 def test_edits_change_in_place_what_the_cluster_can(tofu):
     def config(gold="gold", volume=None, **vm):
         return IMAGE | {
-            "vm.db": {**VM, "ssh_keys": ["ssh-ed25519 AAAA a", "ssh-ed25519 AAAA b"], **vm},
+            "vm.db": {**VM, "ssh_keys": [f"{KEY} a", f"{KEY} b"], **vm},
             "volume.data": {**VOLUME, "pool": "shared", **(volume or {})},
             "vm.gold": {**VM, "name": gold},
             "snapshot.one": {"name": "one", "vm": ref("vm.gold")},
@@ -151,7 +151,7 @@ def test_edits_change_in_place_what_the_cluster_can(tofu):
     before = ids()
 
     tofu.apply(config(), {"vm.db": "update"})
-    tofu.apply(config(ssh_keys=["ssh-ed25519 AAAA b", "ssh-ed25519 AAAA a"]), {})
+    tofu.apply(config(ssh_keys=[f"{KEY} b", f"{KEY} a"]), {})
     tofu.apply(config(encrypt=True, volume={"encrypt": True}), {"vm.db": "update", "volume.data": "update"})
     tofu.apply(config(), {})
     renamed = "vm.gold", "snapshot.one", "vm.clone", "volume.data"

@@ -6,7 +6,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from conftest import get, novacron, run
-from examples import SMALL, ref
+from examples import KEY, SMALL, ref
 from test_data import IMAGE, VM, fails, ids, words
 
 
@@ -272,7 +272,7 @@ def test_import_with_other_values_replaces_nothing(tofu):
 
 
 def test_text_that_another_release_made_of_ssh_keys_replaces_nothing(tofu):
-    tofu.apply(IMAGE | {"vm.db": VM | {"ssh_keys": ["ssh-ed25519 AAAA one"]}})
+    tofu.apply(IMAGE | {"vm.db": VM | {"ssh_keys": [f"{KEY} one"]}})
     edit_private(lambda private: private | {"secrets": {"user_data": "the digest of another text"}})
     assert tofu.plan() == {}, tofu.text
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from conftest import TERRAFORM, get, novacron
-from examples import DATA, SECRET, SMALL, ref
+from examples import DATA, KEY, SECRET, SMALL, ref
 
 IMAGE = {"image.os": {"name": "os"}}
 NIC = {"network": ref("network.shop")}
@@ -72,9 +72,9 @@ def test_new_image_or_user_data_replace_rebuild_or_are_ignored(tofu):
     assert "VM db is rebuilt" in tofu.apply(config("#!/two", "next", on_image_change="rebuild"), {"vm.db": "update"})
     vm = get("vm get db")
     assert (vm["id"], vm["spec"]["image"], vm["spec"]["userData"]) == (first["id"], "next", "#!/two")
-    tofu.apply(config(None, "next", ssh_keys=["ssh-ed25519 AAAA one"]), {"vm.db": "delete-create"})
-    assert '- "ssh-ed25519 AAAA one"' in get("vm get db")["spec"]["userData"]
-    tofu.write(config(None, "next", ssh_keys=["ssh-ed25519 AAAA one"], root_disk_mib=8))
+    tofu.apply(config(None, "next", ssh_keys=[f"{KEY} one"]), {"vm.db": "delete-create"})
+    assert f'- "{KEY} one"' in get("vm get db")["spec"]["userData"]
+    tofu.write(config(None, "next", ssh_keys=[f"{KEY} one"], root_disk_mib=8))
     assert "`root_disk_mib` can only grow" in tofu("plan", code=1)
     tofu.write(IMAGE)
     tofu.destroy()

@@ -47,7 +47,7 @@ for (const [address, list, name] of [["/vms/default/seed-00001", "/vms", "seed-0
 }
 
 test("a new VM has the cluster's defaults, and the next one has the same SSH keys", async () => {
-  const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIExampleExampleExampleExample me@example";
+  const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA me@example";
   await call(cluster, "PUT", "/v1/settings/failover-by-default", { value: "1" });
   const defaults = await call(cluster, "GET", "/v1/projects/default/vmDefaults");
   const page = await browser.visit("/vms/new");

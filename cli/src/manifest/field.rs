@@ -11,10 +11,11 @@ pub(super) use standby::STANDBY_DOCUMENT;
 use std::{net::Ipv4Addr, str::FromStr};
 
 use domain::network::{Ports, Prefix, Publish};
+use drivers::cloud_init::LineError;
 use provision::Input;
 use serde_json::{Map, Value as Json, json};
 
-use super::tree::{LineError, Node, Value};
+use super::tree::{Node, Value};
 use crate::{
     price,
     spec::place::parse_ms,

@@ -3,11 +3,11 @@
 use std::{path::Path, slice};
 
 use anyhow::{Context, Result};
+use drivers::cloud_init::find_unusual_space;
 
 use super::{
     Described, Manifest,
     field::Problems,
-    find_unusual_space,
     tree::{self, Node},
 };
 use crate::{

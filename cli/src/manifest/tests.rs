@@ -122,7 +122,6 @@ fn errors_name_the_field_and_a_remedy() {
         (vm("{failover: never}"), "use one of stay, rebuild, restart"),
         (vm("{deletionProtection: 2}"), "use true or false"),
         (vm("{userDataBytes: ä}"), "use base64"),
-        (vm("{userData: \"#cloud-config\\na: [1\"}"), "userData: in its line"),
         (vm("{memoryMib: 1, memory_mib: 2}"), "twice"),
         (vm("{memoryMib: 1, memory: 2G}"), "twice"),
         (vm("{vcpus: 1, vcpus: 2}"), "line 3: `vcpus` appears twice"),

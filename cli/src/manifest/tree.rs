@@ -1,24 +1,9 @@
 //! Parses YAML or JSON into a tree with line numbers. Scalars stay text: what `01` or `yes` means depends on the field.
 
-use std::{
-    collections::{HashMap, HashSet},
-    fmt,
-};
+use std::collections::{HashMap, HashSet};
 
+use drivers::cloud_init::LineError;
 use serde_saphyr::granit_parser::{Event, Options, Parser, ScalarStyle, ScanError, StrInput};
-
-/// An error with its line number.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct LineError {
-    pub(crate) line: usize,
-    pub(crate) text: String,
-}
-
-impl fmt::Display for LineError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.text)
-    }
-}
 
 fn line_error<T>(line: usize, text: impl Into<String>) -> Result<T, LineError> {
     Err(LineError { line, text: text.into() })
@@ -76,18 +61,6 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, LineError> {
         documents.push(reader.node(event, line)?);
         reader.anchors.clear();
     }
-}
-
-/// Returns the first line number of each document. Fails if the text is not YAML.
-pub(crate) fn document_starts(text: &str) -> Result<Vec<usize>, LineError> {
-    let mut lines = Vec::new();
-    for event in events(text) {
-        let (event, span) = event.map_err(|error| invalid_yaml(&error))?;
-        if matches!(event, Event::DocumentStart { .. }) {
-            lines.push(span.start.line());
-        }
-    }
-    Ok(lines)
 }
 
 fn events(text: &str) -> Parser<'_, StrInput<'_>> {

@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use client::v1;
 use serde_json::{Map, Value, json};
 
-use super::{Document, check_cloud_init, field::Problems, merge, merged_spec, tree::Node};
+use super::{Document, merge, merged_spec};
 use crate::exit::Exit;
 
 pub(crate) const KIND: &str = "vm-group";
@@ -20,21 +20,11 @@ pub(crate) struct GroupManifest {
 }
 
 impl GroupManifest {
-    /// Checks that cloud-init can read the template's files.
-    pub(super) fn check(
-        read: Document,
-        group: &Node,
-        path: &str,
-        problems: &mut Problems,
-    ) -> GroupManifest {
+    pub(super) fn new(read: Document) -> GroupManifest {
         let Document { project, name, spec, .. } = read;
         let mut fields = spec.unwrap_or_default();
         let template = fields.remove("template").and_then(|it| serde_json::from_value(it).ok());
         let template = template.unwrap_or_default();
-        if let Some(node) = group.field("spec").and_then(|spec| spec.field("template")) {
-            let (owner, path) = (format!("VM group {name}"), format!("{path}.spec.template"));
-            check_cloud_init(&template, &owner, node, &path, problems);
-        }
         GroupManifest { project, name, fields, template }
     }
 

@@ -19,7 +19,7 @@ use tonic::{Response, Status};
 use super::{
     Api,
     background::{self, BackgroundWait},
-    call, errors,
+    call, cloud_init, errors,
     mask::{Keys, Mask},
     visible::{CallerView, Run},
 };
@@ -217,7 +217,10 @@ impl Api {
         let takes_nothing = matches!(command, Command::Lock(_) | Command::Node(_));
         let mut before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
         if let Command::Vm(VmCommand::Create { project, name, spec, .. }) = &command {
-            before = before.filter(|view| spec.pool.is_some() || view.has_vm_group(project, name));
+            let may_warn = spec.pool.is_some()
+                || !spec.failover_after.is_empty()
+                || cloud_init::doubt(spec, None).is_some();
+            before = before.filter(|view| may_warn || view.has_vm_group(project, name));
         }
         let mut outcome = v1::Outcome::from(self.store.propose(request, command).await?);
         if let Some(before) = before {

@@ -2,6 +2,7 @@
 
 pub(crate) mod adopt;
 pub(crate) mod clones;
+mod cloud_init;
 pub(crate) mod clouds;
 pub(crate) mod clouds_failing;
 pub(crate) mod clouds_options;

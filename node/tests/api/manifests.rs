@@ -52,8 +52,16 @@ async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
         ("apply -f new.yaml", 2, "has no image"),
         ("plan -f empty.yaml", 2, "contains no VM"),
         ("vm create db", 2, "--image"),
-        ("vm create db --image tiny --memory 64 --user-data broken.yaml", 2, "broken.yaml, line "),
-        ("vm create db --image tiny --memory 64 --user-data users.yaml", 0, "warning: users.yaml"),
+        (
+            "vm create db --image tiny --memory 64 --user-data broken.yaml",
+            2,
+            "spec.user_data: line ",
+        ),
+        (
+            "vm create db --image tiny --memory 64 --user-data users.yaml",
+            0,
+            "warning: db may not be set up",
+        ),
         ("vm update db --label tier=gold --label app=db", 0, "updated"),
         ("vm update db --label tier-", 0, "updated"),
         ("vm get db -o manifest", 0, "labels:\n    app: db\n"),

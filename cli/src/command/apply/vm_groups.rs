@@ -8,7 +8,6 @@ use crate::{
     Session, call,
     command::{automation::vm_group, networking::network::if_exists},
     manifest::vm_group::{GroupManifest, KIND},
-    spec::network_config,
 };
 
 /// Asks the cluster what applying a group would do, once the manifest's `networks` exist.
@@ -20,9 +19,6 @@ pub(super) async fn plan(
     let (project, name) = (wanted.project.clone(), wanted.name.clone());
     let old = if_exists(vm_group::get(session, &project, &name).await)?;
     let spec = wanted.spec(old.as_ref().and_then(|old| old.spec.as_ref()))?;
-    if let Some(template) = &spec.template {
-        network_config::check_for_windows(template)?;
-    }
     let request = v1::PlanVmGroupRequest {
         project: project.clone(),
         name: name.clone(),

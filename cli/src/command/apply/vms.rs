@@ -22,7 +22,6 @@ use crate::{
     output::plain,
     progress::still_running_text,
     report::{error_json, reason_in_brackets},
-    spec::network_config,
 };
 
 /// How many VMs are read or changed concurrently.
@@ -68,9 +67,6 @@ pub(super) async fn plan(
     let desired_vms =
         wanted.map(|wanted| DesiredVm::resolve(session, wanted)).buffered(CONCURRENCY);
     let desired_vms: Vec<DesiredVm> = desired_vms.try_collect().await?;
-    for desired in &desired_vms {
-        network_config::check_for_windows(&desired.spec)?;
-    }
 
     let new = desired_vms.iter().filter(|desired| desired.old.is_none());
     let new: Vec<_> = new

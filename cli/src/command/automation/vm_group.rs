@@ -20,7 +20,7 @@ use crate::{
     confirm::Question,
     exit::Exit,
     output::{count, plain, time_text},
-    spec::{SpecFlags, network_config},
+    spec::SpecFlags,
 };
 use verb::{Count, Create, Member, Target, Update};
 
@@ -125,7 +125,6 @@ async fn create(session: &Session, options: Create) -> Result<()> {
     let has_user_data = flags.sets_user_data();
     let template = spec.template.insert(new_spec(session, &project, flags.for_template()).await?);
     let missing_keys = if has_user_data { None } else { keys.add_to(session, template).await? };
-    network_config::check_for_windows(template)?;
     let request = v1::CreateVmGroupRequest { mutation: None, project, name, spec: Some(spec) };
     Change::CreateVmGroup(request.into()).make(session).await?;
     if let Some(hint) = missing_keys {
@@ -142,7 +141,6 @@ async fn update(session: &Session, options: Update) -> Result<()> {
     options.rules.apply_to(&mut spec);
     let template = spec.template.get_or_insert_default();
     options.template.clone().apply_to(template)?;
-    network_config::check_for_windows(template)?;
     if spec.schedule.is_empty()
         && group.spec.as_ref().is_some_and(|old| old.time_zone != spec.time_zone)
     {

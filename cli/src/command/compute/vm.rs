@@ -54,7 +54,6 @@ use crate::{
     exit::{Exit, exit_code},
     manifest, metrics,
     output::{self, Column, Format, at, bytes, column, number, plain, wide},
-    spec::network_config,
 };
 
 const USAGE_COLUMNS: &[Column] = &[
@@ -237,9 +236,6 @@ pub(crate) async fn create(
 }
 
 async fn send_create(session: &Session, request: v1::CreateVmRequest) -> Result<()> {
-    if let Some(spec) = &request.spec {
-        network_config::check_for_windows(spec)?;
-    }
     let name = request.name.clone();
 
     let outcome = change!(session, VmsClient, create_vm, request).await?;

@@ -274,7 +274,7 @@ async fn cloudbase_init_and_virt_fw_vars_read_the_files_of_windows() {
 
     let user_data = export.write(
         "user",
-        "#cloud-config\npassword: open-sesame\nssh_authorized_keys: [ssh-ed25519 AAAAC3Nz]\n",
+        "#cloud-config\npassword: open-sesame\nssh_authorized_keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA]\n",
     );
     let network = "version: 2\nethernets:\n  lan: {addresses: [192.0.2.7/24], gateway4: 192.0.2.1, nameservers: {addresses: [192.0.2.2]}}\n";
     let network = export.write("network", network);
@@ -291,7 +291,7 @@ async fn cloudbase_init_and_virt_fw_vars_read_the_files_of_windows() {
         readers.display()
     ));
     for expected in [
-        "host db keys ['ssh-ed25519 AAAAC3Nz'] password open-sesame",
+        "host db keys ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA'] password open-sesame",
         "address_cidr='192.0.2.7/24'",
         "dns_nameservers=['192.0.2.2']",
         "network_cidr='0.0.0.0/0', gateway='192.0.2.1'",

@@ -48,13 +48,19 @@ impl CallerView {
         Ok(self.state().authorize_load(&self.caller.principal, wall_ms(), &project, &name)?)
     }
 
+    /// Reads a group's template and rules. `old` is the template that it replaces.
     pub(in crate::api) fn read_group_spec(
         &self,
         spec: Option<&v1::VmGroupSpec>,
+        old: Option<&VmSpec>,
     ) -> Result<(VmSpec, Rules), Rejected> {
         let mut spec = spec.cloned();
         spec.iter_mut().flat_map(|it| &mut it.template).for_each(|it| self.replace_ids(it));
-        convert::vm_group::read_spec(self.state(), spec.as_ref(), wall_ms())
+
+        let (template, rules) =
+            convert::vm_group::read_spec(self.state(), spec.as_ref(), wall_ms())?;
+        crate::api::cloud_init::check(&template, old)?;
+        Ok((template, rules))
     }
 
     pub(in crate::api) fn has_vm_group(&self, project: &Name, name: &Name) -> bool {

@@ -17,13 +17,14 @@ use domain::{
     operation::{Kind, Operation},
     snapshot::Snapshot,
     table::{Resource, Row},
-    vm::{Vm, needs_restart},
+    vm::{Vm, VmSpec, needs_restart},
     vm_group::VmGroup,
     volume::Volume,
 };
 use proto::{convert, v1};
 
 use super::CallerView;
+use crate::api::cloud_init;
 
 pub(super) const WARNINGS_MAX: usize = 100;
 
@@ -43,10 +44,24 @@ impl CallerView {
                 .chain(more_sockets(old, new))
                 .chain(managed(old, new))
                 .chain(faulty_order(self.state(), Some(old), new))
+                .chain(doubtful_seed(&**new, &new.spec, Some(&old.spec)))
                 .chain(copies.unwrap_or_default())
                 .collect();
         }
 
+        if let Change::Vm(Row::Put(new)) = change
+            && self.sees_row(&**new)
+        {
+            let seed = doubtful_seed(&**new, &new.spec, None).filter(|_| kind == Vm::KIND);
+            return faulty_order(self.state(), None, new).into_iter().chain(seed).collect();
+        }
+        if let Change::VmGroup(Row::Put(new)) = change
+            && self.sees_row(&**new)
+        {
+            let old = before.vm_groups.get(&new.id).map(|old| &*old.template.spec);
+            let seed = doubtful_seed(&**new, &new.template.spec, old);
+            return self.rollout(before, new).into_iter().chain(seed).collect();
+        }
         if let Change::CloudMigration(row) = change {
             return self.migration_warnings(before, row);
         }
@@ -61,11 +76,7 @@ impl CallerView {
             return rented_host::of_change(before, self.state(), new);
         }
 
-        let warning = if let Change::Vm(Row::Put(new)) = change {
-            faulty_order(self.state(), None, new).filter(|_| self.sees_row(&**new))
-        } else if let Change::VmGroup(Row::Put(new)) = change {
-            self.rollout(before, new)
-        } else if let Change::Operation(Row::Put(new)) = change {
+        let warning = if let Change::Operation(Row::Put(new)) = change {
             let reset = || rented_host::reset(before, new).filter(|_| self.sees_cluster());
             self.lost_writes(before, new)
                 .or_else(reset)
@@ -381,6 +392,16 @@ fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
         Some(_) | None => return None,
     };
     Some(about(new, "object_lock", message))
+}
+
+/// Warns of user data or a network configuration that only some guests read.
+fn doubtful_seed<R: Registered>(
+    row: &R,
+    spec: &VmSpec,
+    old: Option<&VmSpec>,
+) -> Option<v1::Warning> {
+    let reason = cloud_init::doubt(spec, old)?;
+    Some(about(row, "cloud_init", format!("{} may not be set up: {reason}", row.name())))
 }
 
 /// Warns of a new start order that is circular, or names a missing VM. A manifest may still create that.

@@ -12,9 +12,12 @@ use crate::{
     shell::{Shell, captured},
 };
 
-const ZOE: &str = "ssh-ed25519 AAAAC3Nz1 zoe@laptop";
-const TOKEN: &str = "sk-ssh-ed25519@openssh.com AAAAGnNr token";
-const CI: &str = "ssh-rsa AAAAB3Nz ci";
+const ZOE: &str =
+    "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA1 zoe@laptop";
+const TOKEN: &str =
+    "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA2 token";
+const CI: &str =
+    "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA3 ci";
 
 async fn start() -> (Lab, Shell) {
     let lab = Lab::start(1, 2, 0).await;
@@ -48,7 +51,7 @@ async fn typed_vms_get_memory_a_nic_and_the_users_keys() {
         ("vm create ci --image tiny --ssh-key ci.pub", 0, "ci from ci.pub"),
         ("vm create none --image tiny --no-ssh-keys --nic none", 0, ""),
         ("vm create own --image tiny --user-data user.yaml", 0, ""),
-        ("vm create x --image tiny --ssh-key private", 2, "is not an SSH public key"),
+        ("vm create x --image tiny --ssh-key private", 2, "line 1 of private is a private key"),
         ("vm create x --image tiny --ssh-key ci.pub --user-data user.yaml", 2, "cannot be used"),
         ("apply -f file.yaml", 0, ""),
         ("vm clone file copy", 0, ""),

@@ -9,7 +9,7 @@ use crate::{
     exit::Exit,
     output::{Column, at, column, number, plain, wide},
     price,
-    spec::{network_config, place::has_rules},
+    spec::place::has_rules,
 };
 
 const COLUMNS: &[Column] = &[
@@ -97,7 +97,6 @@ pub(super) async fn plan(
     spec: v1::VmSpec,
     from: Option<(String, String)>,
 ) -> Result<Option<v1::PlannedVm>> {
-    network_config::check_for_windows(&spec)?;
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
     let vm = v1::WantedVm { project, name, spec: Some(spec), from };
     let request = v1::PlanVmsRequest { vms: vec![vm], exact: true, ..Default::default() };
@@ -124,6 +123,7 @@ pub(super) async fn dry_run(
     }
 
     session.warn_of_losses(&row.losses, 0);
+    session.print_warnings(&row.warnings);
     match choice(&row.hosts) {
         Some(choice) => eprintln!("{choice}"),
         None if session.own_project.is_some() => {

@@ -39,7 +39,7 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
     let Rebuild { name, selecting, image, user_data, ssh_keys, .. } = options;
     let (user_data, user_data_bytes) = match user_data {
         Some(path) => {
-            let (text, bytes) = user_data::read_and_check(&path)?;
+            let (text, bytes) = user_data::read(&path)?;
             (bytes.is_empty().then_some(text), bytes)
         }
         None if ssh_keys.is_empty() => (None, Vec::new()),

@@ -9,7 +9,7 @@ use crate::{
     Session, call, change,
     command::compute::volume,
     exit::Exit,
-    spec::{SpecFlags, help, network_config, nic, parse_mib},
+    spec::{SpecFlags, help, nic, parse_mib},
     unit::format_mib,
 };
 
@@ -64,7 +64,6 @@ async fn update(session: &Session, target: &Target, options: &Update) -> Result<
         spec.host.clear();
     }
     let changes_spec = vm.spec.as_ref() != Some(&spec);
-    network_config::check_for_windows(&spec)?;
 
     // Check the disks first, so that a wrong size or a full quota changes nothing.
     let disks = plan_disks(session, &vm, &options.add_disks).await?;

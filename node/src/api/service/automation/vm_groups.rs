@@ -75,7 +75,8 @@ impl VmGroups for Api {
                 if let Some(template) = spec.as_mut().and_then(|it| it.template.as_mut()) {
                     convert::vm::keep_hardware(template, &row.template.spec);
                 }
-                let (template, rules) = view.read_group_spec(spec.as_ref())?;
+                let (template, rules) =
+                    view.read_group_spec(spec.as_ref(), Some(&row.template.spec))?;
                 // The current template would dismiss a rollback.
                 let keeps_rollback = row.rolled_back.is_some()
                     && !message.dismiss_rollback
@@ -187,7 +188,7 @@ fn create_command(
     spec: Option<&v1::VmGroupSpec>,
 ) -> Result<Command, Rejected> {
     let (project, name) = view.new_key(project, name)?;
-    let (template, rules) = view.read_group_spec(spec)?;
+    let (template, rules) = view.read_group_spec(spec, None)?;
     let (group, template, rules) = (new_id(), template.into(), rules.into());
     Ok(Command::VmGroup(VmGroupCommand::Create { group, project, name, template, rules }))
 }

@@ -35,7 +35,7 @@ use super::hosts::host;
 use crate::api::{
     Api, Reply,
     change::{etag, new_id, not_found},
-    errors,
+    cloud_init, errors,
     guest_connection::network_host,
     relay::{HostLocation, call_driver, forward},
     visible::CallerView,
@@ -178,10 +178,14 @@ impl Vms for Api {
 
     async fn rebuild_vm(&self, request: Request<v1::RebuildVmRequest>) -> Reply {
         self.change(request, |message, view, operation| {
-            let vm = view.vm(&message.project, &message.name)?.id;
+            let vm = view.vm(&message.project, &message.name)?;
             let (image, user_data) = convert::vm::read_rebuild(message)?;
+            if let Some(data) = user_data.as_ref().filter(|data| **data != vm.spec.user_data) {
+                cloud_init::check_user_data("user_data", data)?;
+            }
+
             let etag = etag(message.etag);
-            Ok(Command::Vm(VmCommand::Rebuild { vm, image, user_data, etag, operation }))
+            Ok(Command::Vm(VmCommand::Rebuild { vm: vm.id, image, user_data, etag, operation }))
         })
         .await
     }

@@ -182,6 +182,7 @@ fn read_new_vm(
             convert::vm::keep_hardware(&mut spec, &manifest.spec);
             let image = manifest.spec.image.to_string();
             let mut spec = view.read_spec(Some(v1::VmSpec { image, ..spec }))?;
+            crate::api::cloud_init::check(&spec, Some(&manifest.spec))?;
             // The new VM has the original's data, so the original's rules for places apply.
             spec.placement.inherit_demands(&manifest.spec.placement);
             spec

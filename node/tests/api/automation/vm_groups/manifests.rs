@@ -49,12 +49,7 @@ async fn groups_and_schedules_are_planned_applied_and_exported() {
         ("web", "{template: {userData: '#!/bin/sh'}}", 0, "template.user_data changes;"),
         ("web", "{min: 7}", 2, "nothing was changed"),
         ("web", "{image: tiny}", 2, "belongs under `template`"),
-        (
-            "web",
-            "{template: {userData: \"#cloud-config\\na: [\"}}",
-            2,
-            "vm-groups[0].spec.template.userData",
-        ),
+        ("web", "{template: {userData: \"#cloud-config\\na: [\"}}", 2, "user_data: line "),
         ("new", "{template: {image: tiny}}", 2, "has no `max`"),
         ("new", "{max: 1}", 2, "has no `template.image`"),
     ] {

@@ -5,13 +5,7 @@ use client::v1::{self, vms_client::VmsClient};
 use domain::vm::EMPTY_IMAGE;
 
 use super::{Context, Way, copy, nics, plan::Plan, upload};
-use crate::{
-    Session, call,
-    command::compute::vm,
-    exit::Exit,
-    output::plain,
-    spec::{network_config, nic},
-};
+use crate::{Session, call, command::compute::vm, exit::Exit, output::plain, spec::nic};
 
 /// Plans the VMs together, each as if those before it existed.
 pub(super) async fn plan_vms(
@@ -31,8 +25,6 @@ async fn request(
     let mut request = v1::PlanVmsRequest { exact: true, ..Default::default() };
 
     for plan in plans {
-        network_config::check_for_windows(&plan.spec)?;
-
         let mut spec = plan.spec.clone();
         let missing =
             nics::resolve_vlans(session, &context.project, &plan.vlans, &mut spec).await?;

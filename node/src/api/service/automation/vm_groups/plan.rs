@@ -42,7 +42,7 @@ fn create_or_update(
     if let Some(template) = spec.as_mut().and_then(|it| it.template.as_mut()) {
         convert::vm::keep_hardware(template, &old.template.spec);
     }
-    let (template, rules) = view.read_group_spec(spec.as_ref())?;
+    let (template, rules) = view.read_group_spec(spec.as_ref(), Some(&old.template.spec))?;
     row.changes = changes(
         convert::vm_group::spec(&old.template.spec, &old.rules),
         convert::vm_group::spec(&template, &rules),

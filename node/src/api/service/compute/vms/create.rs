@@ -8,7 +8,7 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use crate::api::visible::CallerView;
+use crate::api::{cloud_init, visible::CallerView};
 
 /// Builds the command that creates a VM whose disks the caller writes.
 pub(super) fn import_command(
@@ -25,6 +25,7 @@ pub(super) fn import_command(
 
     let project = view.project(&message.project)?;
     let (name, spec) = view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
+    cloud_init::check(&spec, None)?;
     Ok(RemoteCommand::Import(Box::new(NewImport {
         vm,
         project,
@@ -57,6 +58,7 @@ pub(super) fn create_command(
             drivers::ADOPTED_IMAGE.clone_into(&mut spec.image);
         }
         let (name, spec) = view.read_name_and_spec(&project, &message.name, Some(spec))?;
+        cloud_init::check(&spec, None)?;
         let (spec, disks) = (spec.into(), message.import_disks.clone());
         let images = message.disk_images.iter().map(|name| convert::name("disk_images", name));
         let images = images.collect::<Result<_, _>>()?;
@@ -66,6 +68,9 @@ pub(super) fn create_command(
     let Some(from) = &message.from else {
         let (name, spec) =
             view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
+
+        // A plan takes this for an update if the VM exists.
+        cloud_init::check(&spec, view.vm_named(&project, &name).map(|old| &*old.spec))?;
         return Ok(VmCommand::Create { vm, project, name, spec: spec.into(), start, operation });
     };
     let source = view.vm(&message.project, &from.vm)?;
@@ -73,6 +78,7 @@ pub(super) fn create_command(
     let mut desired = message.spec.clone().unwrap_or_else(|| clone_spec(&snapshot.spec));
     convert::vm::keep_hardware(&mut desired, &snapshot.spec);
     let (name, mut spec) = view.read_name_and_spec(&project, &message.name, Some(desired))?;
+    cloud_init::check(&spec, Some(&snapshot.spec))?;
     // The clone has the source's data, so the source's current rules for places apply.
     spec.placement.inherit_demands(&source.spec.placement);
     let snapshot = (source.id, snapshot.name.clone());

@@ -229,7 +229,11 @@ impl Plan {
             add_lost_safeguards(row, &vm.spec, &new);
             return Ok(vm.id);
         }
-        row.losses = self.view.preview(None, Command::Vm(command))?.losses;
+        let mut outcome = self.view.preview(None, Command::Vm(command))?;
+
+        // The other warnings depend on VMs that the plan may create later.
+        outcome.warnings.retain(|warning| warning.what == "cloud_init");
+        add_effects(row, outcome);
         "create".clone_into(&mut row.action);
         self.has_clones |= request.from.is_some();
         Ok(id)

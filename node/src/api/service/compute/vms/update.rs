@@ -9,7 +9,7 @@ use domain::{
 };
 use proto::{convert, v1};
 
-use crate::api::{change::etag, visible::CallerView};
+use crate::api::{change::etag, cloud_init, visible::CallerView};
 
 /// A digest of the spec. It is never 0, and fits into a number of JSON.
 fn spec_etag(spec: &VmSpec) -> u64 {
@@ -54,6 +54,11 @@ pub(super) fn command(
         let message =
             format!("the spec of VM {} has changed since you read it; read it again", vm.name);
         return Err(Rejected::new(Reason::EtagMismatch, message));
+    }
+
+    // The state machine refuses any change of the data, with the remedy.
+    if spec.user_data == vm.spec.user_data && spec.network_config == vm.spec.network_config {
+        cloud_init::check(&spec, Some(&vm.spec))?;
     }
     Ok(Command::Vm(VmCommand::Update {
         vm: vm.id,
