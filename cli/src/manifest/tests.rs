@@ -146,6 +146,11 @@ fn errors_name_the_field_and_a_remedy() {
             "line 4: there is a no-break space at",
         ),
         ("kind: vm\nname: [a".to_owned(), "not valid YAML"),
+        (
+            (1..100)
+                .fold("- &a0 x\n".to_owned(), |text, n| format!("{text}- &a{n} [*a{}]\n", n - 1)),
+            "line 65: values are nested more than 64",
+        ),
         ("a: &a [*a]".to_owned(), "line 1: "),
         (String::new(), "contains no VM"),
         ("# later\n---\n".to_owned(), "contains no VM"),

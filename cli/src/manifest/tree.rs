@@ -45,7 +45,7 @@ pub(super) struct Entry {
 
 /// Parses all documents of a file.
 pub(super) fn documents(text: &str) -> Result<Vec<Node>, LineError> {
-    let mut reader = Reader { events: events(text), anchors: HashMap::new(), bytes: 0 };
+    let mut reader = Reader { events: events(text), anchors: HashMap::new(), bytes: 0, depth: 0 };
     let mut documents = Vec::new();
     loop {
         let (event, line) = reader.next()?;
@@ -79,12 +79,17 @@ fn invalid_yaml(error: &ScanError) -> LineError {
 /// The memory of a node without its text, roughly.
 const NODE_BYTES: usize = 64;
 
+/// The deepest nesting, including that through aliases. Copying and dropping a node need stack for each level.
+const DEPTH_MAX: usize = 64;
+
 struct Reader<'a> {
     events: Parser<'a, StrInput<'a>>,
     /// The anchored nodes by id, for aliases.
     anchors: HashMap<usize, Node>,
     /// The memory of the nodes so far, including copies for aliases.
     bytes: usize,
+    /// The number of lists and mappings around the next node.
+    depth: usize,
 }
 
 impl<'a> Reader<'a> {
@@ -104,13 +109,14 @@ impl<'a> Reader<'a> {
                 let null = bare && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
                 (if null { Value::Null } else { Value::Text(text.into_owned()) }, anchor_id)
             } else if let Event::SequenceStart { anchor_id, .. } = event {
-                (Value::List(self.list()?), anchor_id)
+                (Value::List(self.nested(line, Reader::list)?), anchor_id)
             } else if let Event::MappingStart { anchor_id, .. } = event {
-                (Value::Fields(self.fields()?), anchor_id)
+                (Value::Fields(self.nested(line, Reader::fields)?), anchor_id)
             } else if let Event::Alias { anchor_id: id, .. } = event {
                 let Some(target) = self.anchors.get(&id) else {
                     return line_error(line, "an alias refers to itself; write the value out");
                 };
+                check_depth(self.depth + depth_of(target), line)?;
                 self.count(bytes_of(target), line)?;
                 (self.anchors[&id].value.clone(), 0)
             } else {
@@ -122,6 +128,19 @@ impl<'a> Reader<'a> {
             self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
+    }
+
+    fn nested<T>(
+        &mut self,
+        line: usize,
+        read: fn(&mut Self) -> Result<T, LineError>,
+    ) -> Result<T, LineError> {
+        self.depth += 1;
+        check_depth(self.depth, line)?;
+
+        let content = read(self);
+        self.depth -= 1;
+        content
     }
 
     fn list(&mut self) -> Result<Vec<Node>, LineError> {
@@ -181,6 +200,23 @@ impl<'a> Reader<'a> {
             );
         }
         Ok(())
+    }
+}
+
+fn check_depth(depth: usize, line: usize) -> Result<(), LineError> {
+    if depth > DEPTH_MAX {
+        return line_error(line, format!("values are nested more than {DEPTH_MAX} levels deep"));
+    }
+    Ok(())
+}
+
+fn depth_of(node: &Node) -> usize {
+    match &node.value {
+        Value::List(items) => 1 + items.iter().map(depth_of).max().unwrap_or(0),
+        Value::Fields(entries) => {
+            1 + entries.iter().map(|entry| depth_of(&entry.value)).max().unwrap_or(0)
+        }
+        Value::Text(_) | Value::Null => 0,
     }
 }
 

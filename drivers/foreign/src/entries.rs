@@ -1,6 +1,6 @@
 //! Keys with values, which remember whether a reader has taken them.
 
-use std::cell::Cell;
+use std::{cell::Cell, collections::HashMap};
 
 use crate::{Setting, Unreadable, vm::parse_switch};
 
@@ -16,12 +16,14 @@ pub(crate) struct Entries {
     /// The key of the setting whose parts these are.
     owner: String,
     all: Vec<Entry>,
+    /// The position of the last entry with each key, in lower case.
+    last: HashMap<String, usize>,
 }
 
 impl Entries {
     /// No entries yet, for the parts of the setting `owner`.
     pub(crate) fn below(owner: &str) -> Entries {
-        Entries { owner: format!("{owner} ").trim_start().to_owned(), all: Vec::new() }
+        Entries { owner: format!("{owner} ").trim_start().to_owned(), ..Entries::default() }
     }
 
     /// Parses the parts of a setting: `first,one=1,two=2`. A part without a name gets `default`.
@@ -35,6 +37,7 @@ impl Entries {
     }
 
     pub(crate) fn push(&mut self, key: &str, value: &str) {
+        self.last.insert(key.trim().to_ascii_lowercase(), self.all.len());
         self.all.push(Entry {
             key: key.trim().to_owned(),
             value: value.trim().to_owned(),
@@ -49,7 +52,7 @@ impl Entries {
     }
 
     fn find(&self, key: &str) -> Option<&Entry> {
-        self.all.iter().rfind(|it| it.key.eq_ignore_ascii_case(key))
+        self.all.get(*self.last.get(&key.to_ascii_lowercase())?)
     }
 
     /// Returns a value without taking it.

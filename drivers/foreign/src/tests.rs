@@ -559,3 +559,12 @@ fn each_format_names_the_changes_that_the_others_name() {
         &["lost video model=qxl", "lost video vram=65536", "lost video heads=2", "!lost video="],
     );
 }
+
+#[test]
+fn xml_entities_are_refused() {
+    let domain = "<domain type='kvm'><name>&a;</name></domain>";
+    check(
+        &format!("<!DOCTYPE domain [<!ENTITY a 'web'>]>{domain}"),
+        &["error defines XML entities"],
+    );
+}

@@ -31,7 +31,12 @@ pub(crate) struct Element<'a> {
 
 impl<'a> Tree<'a> {
     pub(crate) fn parse(text: &'a str) -> Result<Tree<'a>, Unreadable> {
-        // The parser limits the expansion of entities, and never reads external ones.
+        // Each use of an entity copies it, so a small file could fill the memory. No hypervisor writes any.
+        if text.contains("<!ENTITY") {
+            let problem = "defines XML entities, which are not supported; write their text out";
+            return Err(Unreadable::Invalid(problem.to_owned()));
+        }
+
         let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
         let document = Document::parse_with_options(text, options);
         let document = document

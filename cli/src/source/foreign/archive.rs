@@ -26,7 +26,13 @@ pub(super) fn members(path: &Path) -> io::Result<Vec<(String, Extent)>> {
     let mut members = Vec::new();
     let end = Extent::whole(path)?.size;
     let mut archive = tar::Archive::new(File::open(path)?);
-    for entry in archive.entries_with_seek()?.take(MEMBERS_MAX) {
+    for (index, entry) in archive.entries_with_seek()?.enumerate() {
+        if index == MEMBERS_MAX {
+            return Err(io::Error::other(format!(
+                "it has more than {MEMBERS_MAX} files; unpack it with `tar -xf`, and give its files"
+            )));
+        }
+
         let entry = entry?;
         let kind = entry.header().entry_type();
         if kind.is_gnu_sparse() || entry.path()?.to_string_lossy().contains("GNUSparseFile.") {

@@ -8,10 +8,12 @@ use std::{
     sync::Arc,
 };
 
+use encoding_rs::UTF_8;
+
 use super::{archive, extent::Extent};
 
-/// The most bytes that are read of a configuration or a manifest.
-const TEXT_BYTES_MAX: u64 = 4 << 20;
+/// The largest configuration or manifest, MiB.
+const TEXT_MIB_MAX: usize = 4;
 
 /// A directory, or a directory in an archive.
 #[derive(Clone, Debug)]
@@ -157,16 +159,25 @@ impl DiskFile {
         self.pieces().iter().map(|name| Ok(self.folder.extent(name)?.size)).sum()
     }
 
-    /// Reads the beginning of a file that should be a text.
+    /// Reads a file that should be a text. Of a larger file that is none, it returns the beginning, which tells what it is.
     pub(crate) fn read_text_bytes(&self) -> io::Result<Vec<u8>> {
+        const BYTES_MAX: usize = TEXT_MIB_MAX << 20;
+        let limit = BYTES_MAX as u64 + 1;
+
         let mut bytes = Vec::new();
         match self.folder.members {
-            Some(_) => self.reader()?.take(TEXT_BYTES_MAX).read_to_end(&mut bytes)?,
+            Some(_) => self.reader()?.take(limit).read_to_end(&mut bytes)?,
             // It may be a pipe.
             None => std::fs::File::open(self.folder.path.join(&self.name))?
-                .take(TEXT_BYTES_MAX)
+                .take(limit)
                 .read_to_end(&mut bytes)?,
         };
+
+        if bytes.len() > BYTES_MAX && !UTF_8.decode(&bytes).0.contains('\0') {
+            let problem =
+                format!("it is larger than {TEXT_MIB_MAX} MiB; remove its comments and notes");
+            return Err(io::Error::other(problem));
+        }
         Ok(bytes)
     }
 

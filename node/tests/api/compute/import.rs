@@ -125,3 +125,12 @@ async fn windows_has_the_same_rules_at_each_entrance() {
     let vm: Value = serde_json::from_str(&shell.ok("vm get ad -o json").out).unwrap();
     assert_eq!([&vm["spec"]["vcpus"], &vm["spec"]["memoryMib"]], [2, 4_096]);
 }
+
+#[test]
+fn configuration_above_the_limit_is_refused_and_not_cut() {
+    let shell = Shell::without_cluster();
+    let comments = format!("#{}\n", "x".repeat(99)).repeat(42_000);
+
+    shell.write("100.conf", &format!("name: web\nmemory: 1024\n{comments}bios: ovmf\n"));
+    shell.check(&[("vm import 100.conf --dry-run", 1, "larger than 4 MiB")]);
+}
