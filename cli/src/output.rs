@@ -66,6 +66,11 @@ pub(crate) struct Column {
 }
 
 impl Column {
+    /// Formats its cell. Whatever a column's function returns, no control character reaches a terminal.
+    fn text(&self, row: &Value) -> String {
+        plain(&(self.cell)(row))
+    }
+
     /// Gives it a better name in tables. `--columns` takes both names.
     pub(crate) const fn titled(self, title: &'static str) -> Column {
         Column { title, ..self }
@@ -288,7 +293,7 @@ impl Output {
                 }
                 for row in rows {
                     writer.write_record(
-                        shown.iter().map(|column| escape_formula(&(column.cell)(row))),
+                        shown.iter().map(|column| escape_formula(&column.text(row))),
                     )?;
                 }
                 print!("{}", String::from_utf8(writer.into_inner()?)?);
@@ -366,7 +371,7 @@ fn table_cell(column: &Column, row: &Value) -> Cell {
     /// The header and field of the times that scripts expect as local times: those of events and prices.
     const LOCAL: [(&str, &str); 2] = [("TIME", "at"), ("SINCE", "ratedAt")];
     let is_local = LOCAL.iter().any(|&(name, key)| column.header == name && row[key].is_string());
-    let text = (column.cell)(row);
+    let text = column.text(row);
     let text = if is_local { always_local_time(&text) } else { time_text(&text) };
     let color = match text.as_str() {
         _ if !["PHASE", "STATUS", "STATE"].contains(&column.header) => None,

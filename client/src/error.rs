@@ -12,15 +12,20 @@ pub enum Error {
     #[error("{0}")]
     InvalidOption(String),
     /// The cluster refused.
-    #[error("{}", .0.message())]
+    #[error("{}", one_line(.0.message()))]
     Refused(Box<Status>),
     /// No node answered; a change may or may not have been made. Repeating it with the same request
     /// id is safe.
-    #[error("{}: {}", heading(.0), .0.message())]
+    #[error("{}: {}", heading(.0), one_line(.0.message()))]
     Unreachable(Box<Status>),
     /// The operation did not end in time; it continues.
     #[error("operation {0} has not finished yet; it keeps running")]
     Timeout(String),
+}
+
+/// A message may quote another user's text, whose control characters a terminal would obey.
+fn one_line(message: &str) -> String {
+    message.replace(['\n', '\t'], " ").replace(char::is_control, "\u{fffd}")
 }
 
 /// The prefix of rustls' errors about a server's certificate.
@@ -85,7 +90,7 @@ impl Error {
         let Error::Refused(status) = self else { return Vec::new() };
         let request = status.get_details_bad_request();
         let fields = request.map(|request| request.field_violations).unwrap_or_default();
-        fields.into_iter().map(|field| (field.field, field.description)).collect()
+        fields.into_iter().map(|field| (field.field, one_line(&field.description))).collect()
     }
 
     /// The status code, if a node answered.

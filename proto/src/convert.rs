@@ -107,15 +107,29 @@ pub fn label_key(field: &str, text: &str) -> Result<LabelKey, Rejected> {
     LabelKey::new(text).map_err(|error| invalid(field, error))
 }
 
+/// Checks a text that other users see in tables and messages.
+///
+/// # Errors
+/// If it has a control character, which a terminal would obey; reported for `field`.
+pub fn line(field: &str, text: String) -> Result<String, Rejected> {
+    if text.contains(char::is_control) {
+        return Err(invalid(field, "has a line break or another control character; remove it"));
+    }
+    Ok(text)
+}
+
 /// Parses labels.
 ///
 /// # Errors
-/// If a key is invalid; reported for `field`.
+/// If a key or a value is invalid; reported for `field`.
 pub fn labels(
     field: &str,
     labels: impl IntoIterator<Item = (String, String)>,
 ) -> Result<Labels, Rejected> {
-    labels.into_iter().map(|(key, value)| Ok((label_key(field, &key)?, value))).collect()
+    let read = |(key, value): (String, String)| {
+        Ok((label_key(field, &key)?, line(&format!("{field}.{key}"), value)?))
+    };
+    labels.into_iter().map(read).collect()
 }
 
 /// Parses an id.

@@ -36,6 +36,18 @@ async fn mistakes_are_named_with_their_remedy() {
         ("vm list -A", 0, "PROJECT"),
         ("vm list -l app=web -o name", 0, "web"),
         ("vm delete -l phase!=runing", 2, "did you mean \"running\""),
+        (
+            "vm update web --label k=\u{1b}]0;X",
+            2,
+            "spec.labels.k: has a line break or another control",
+        ),
+        ("vm update web --host-label k=\"\\n\"", 2, "host_labels.k: has a line break"),
+        ("host label host-0001 k=a\nb", 2, "has a line break"),
+        (
+            r#"api /v1/projects/default/locks/l:acquire --json {"owner":"\u001b","ttlMs":"60000"}"#,
+            2,
+            "owner: has a line break",
+        ),
         ("vm list --columns phse", 2, "there is no column"),
         ("vm update web", 0, "VM web unchanged"),
         ("vm update web --memory +64", 2, "without a sign"),

@@ -63,7 +63,7 @@ impl CallerView {
                     &options,
                     &provider.name,
                     price_max,
-                ))))
+                )?)))
             }
             (None, Some(name)) => Err(not_found("provider", name).into()),
             (None, None) => Ok(None),

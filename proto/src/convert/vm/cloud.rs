@@ -24,26 +24,31 @@ pub(super) fn ensure_no_options(message: &v1::MigrateVmRequest) -> Result<(), Re
 }
 
 /// Reads the limits for a machine at this provider. `price_max` is the default of its price.
-#[must_use]
+///
+/// # Errors
+/// If a text has a control character.
 pub fn read_cloud_rent(
     options: &v1::CloudOptions,
     provider: &Name,
     price_max: u64,
-) -> RentalPolicy {
-    let (rent, text) =
-        (options.rent.clone().unwrap_or_default(), |it: String| (!it.is_empty()).then_some(it));
-    RentalPolicy {
+) -> Result<RentalPolicy, Rejected> {
+    let rent = options.rent.clone().unwrap_or_default();
+    let text = |field: &str, text: String| {
+        crate::convert::line(field, text).map(|text| Some(text).filter(|text| !text.is_empty()))
+    };
+
+    Ok(RentalPolicy {
         price_max_micros_per_hour: Some(rent.price_max_micros_per_hour)
             .filter(|it| *it > 0)
             .unwrap_or(price_max),
         provider: Some(provider.clone()),
-        region: text(rent.region),
-        zone: text(rent.zone),
-        machine_type: text(rent.machine),
+        region: text("cloud.rent.region", rent.region)?,
+        zone: text("cloud.rent.zone", rent.zone)?,
+        machine_type: text("cloud.rent.machine", rent.machine)?,
         allow_shared_cpu: rent.shared_cpus,
         spot: rent.spot,
         nested: rent.nested,
-    }
+    })
 }
 
 /// Reads the target's image.

@@ -171,13 +171,16 @@ pub fn read_network(field: &str, text: &str) -> Result<Network, Rejected> {
 }
 
 fn read_rent(problems: &mut Problems, rent: v1::Rent) -> RentalPolicy {
-    let text = |text: String| Some(text).filter(|text| !text.is_empty());
+    let provider = problems.optional_name("spec.rent.provider", &rent.provider);
+    let mut text = |field: &str, text: String| {
+        Some(problems.or_default(crate::convert::line(field, text))).filter(|text| !text.is_empty())
+    };
     RentalPolicy {
         price_max_micros_per_hour: rent.price_max_micros_per_hour,
-        provider: problems.optional_name("spec.rent.provider", &rent.provider),
-        region: text(rent.region),
-        zone: text(rent.zone),
-        machine_type: text(rent.machine),
+        provider,
+        region: text("spec.rent.region", rent.region),
+        zone: text("spec.rent.zone", rent.zone),
+        machine_type: text("spec.rent.machine", rent.machine),
         allow_shared_cpu: rent.shared_cpus,
         spot: rent.spot,
         nested: rent.nested,
@@ -261,7 +264,8 @@ impl Problems {
         let mut read = Labels::new();
         for (label, value) in labels {
             if let Some(label) = self.label_key(field, &label) {
-                read.insert(label, value);
+                let value = crate::convert::line(&format!("{field}.{label}"), value);
+                read.insert(label, self.or_default(value));
             }
         }
         read

@@ -140,7 +140,7 @@ pub(super) fn problem(session: &Session, group: &v1::VmGroup) -> Option<String> 
     if !group.message.is_empty() {
         parts.push(group.message.clone());
     }
-    (!parts.is_empty()).then(|| parts.join("\n"))
+    (!parts.is_empty()).then(|| one_per_line(&parts))
 }
 
 pub(super) async fn why(session: &Session, Target { name, project }: Target) -> Result<()> {
@@ -154,7 +154,7 @@ pub(super) async fn why(session: &Session, Target { name, project }: Target) -> 
         println!("{}\n", plain(&explanation.summary));
     }
     session.output.rows(&explanation.reasons, REASON_COLUMNS)?;
-    session.output.note(&explanation.notes.join("\n"));
+    session.output.note(&one_per_line(&explanation.notes));
     Ok(())
 }
 
@@ -174,4 +174,9 @@ pub(super) async fn history(
         return Ok(());
     }
     session.output.rows(&samples, SAMPLE_COLUMNS)
+}
+
+/// Joins messages, which may quote a user's text, so that none can pass for two.
+fn one_per_line(messages: &[String]) -> String {
+    messages.iter().map(|message| plain(message)).collect::<Vec<_>>().join("\n")
 }

@@ -115,7 +115,7 @@ pub(super) async fn dry_run(
     let Some(row) = plan(session, project, name, spec, from).await? else { return Ok(()) };
     match row.action.as_str() {
         "create" => {}
-        "refused" => return Err(Exit::Usage(row.message).into()),
+        "refused" => return Err(Exit::Usage(plain(&row.message)).into()),
         _ => {
             let text = format!("VM {} exists already; choose another name", row.name);
             return Err(Exit::Usage(text).into());

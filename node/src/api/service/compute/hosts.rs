@@ -111,7 +111,8 @@ impl Api {
 fn labels(message: &v1::LabelHostRequest) -> Result<BTreeMap<LabelKey, Option<String>>, Rejected> {
     let mut labels = BTreeMap::new();
     for (label, value) in &message.set {
-        labels.insert(convert::label_key("set", label)?, Some(value.clone()));
+        let key = convert::label_key("set", label)?;
+        labels.insert(key, Some(convert::line(&format!("set.{label}"), value.clone())?));
     }
     for label in &message.remove {
         if labels.insert(convert::label_key("remove", label)?, None).is_some() {

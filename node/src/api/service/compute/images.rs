@@ -128,7 +128,7 @@ impl Images for Api {
                 project: view.scope(&message.project)?.project().cloned(),
                 files: files.clone(),
                 disk_mib,
-                origin: without_secrets(&message.origin),
+                origin: convert::line("origin", without_secrets(&message.origin))?,
                 holder: holder.map(|node| node.id),
                 os: convert::vm::read_os("os", &message.os)?,
             }))

@@ -119,7 +119,7 @@ impl Api {
             Ok(Command::Lock(LockCommand::Acquire {
                 lock: lock.clone(),
                 ticket,
-                owner: message.owner.clone(),
+                owner: convert::line("owner", message.owner.clone())?,
                 ttl_ms: message.ttl_ms,
                 wait_ms: message.wait_ms,
             }))
