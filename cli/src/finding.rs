@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     GlobalOptions,
-    output::{Column, Output, at, column, lines},
+    output::{Column, Output, at, column},
 };
 
 /// The result of a check, from best to worst.
@@ -88,8 +88,8 @@ impl From<v1::Finding> for Finding {
 const COLUMNS: &[Column] = &[
     column("CHECK", |row| at(row, "check")),
     column("VERDICT", |row| at(row, "verdict")),
-    column("FOUND", |row| lines(row, "found")),
-    column("REMEDY", |row| lines(row, "remedy")),
+    column("FOUND", |row| row["found"].as_str().unwrap_or_default().to_owned()).multiline(),
+    column("REMEDY", |row| row["remedy"].as_str().unwrap_or_default().to_owned()).multiline(),
 ];
 
 /// Prints findings.

@@ -7,6 +7,7 @@ use std::{io::IsTerminal, sync::LazyLock};
 use anyhow::Result;
 use clap::{Args, ValueEnum};
 use comfy_table::{Cell, Color, ContentArrangement, Table, presets};
+use proto::field::{resolve_comparable, text_at};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -18,7 +19,8 @@ pub struct Output {
     /// The output format.
     #[arg(short = 'o', long = "output", global = true, value_enum, default_value_t = Format::Table)]
     pub(crate) format: Format,
-    /// Show only these columns, in this order. For table, wide and csv; also columns that only `wide` shows.
+    /// Show only these columns, in this order. For table, wide and csv; also columns that only `wide` shows,
+    /// and fields as in filters, such as `spec.failover`.
     #[arg(long, global = true, value_delimiter = ',', value_name = "NAME,…")]
     columns: Vec<String>,
     /// Omit the line with the names of the columns.
@@ -27,6 +29,9 @@ pub struct Output {
     /// Set while the command runs for one of several clusters.
     #[arg(skip)]
     pub(crate) collector: Option<Collector>,
+    /// The API's message whose fields `--columns` takes too; empty for none.
+    #[arg(skip)]
+    message: &'static str,
 }
 
 /// A format of results.
@@ -62,13 +67,41 @@ pub(crate) struct Column {
     pub(crate) wide: bool,
     /// Whether tables have it only on request. See [`figure`].
     pub(crate) is_figure: bool,
+    /// Whether its cells keep their line breaks.
+    pub(crate) is_multiline: bool,
     pub(crate) cell: fn(&Value) -> String,
+    /// The path of the field that it shows, if `--columns` names one. `cell` then formats a missing value.
+    pub(crate) field: Option<&'static [String]>,
 }
 
 impl Column {
     /// Formats its cell. Whatever a column's function returns, no control character reaches a terminal.
     fn text(&self, row: &Value) -> String {
-        plain(&(self.cell)(row))
+        let value = self.field.map(|path| text_at(row, path)).filter(|text| !text.is_empty());
+        let text = value.unwrap_or_else(|| (self.cell)(row));
+        if self.is_multiline {
+            text.lines().map(plain).collect::<Vec<_>>().join("\n")
+        } else {
+            plain(&text)
+        }
+    }
+
+    /// Returns the column for a field of the API's `message`, if it has that.
+    fn of_field(name: &str, message: &str) -> Option<Column> {
+        let (path, schema) = resolve_comparable(name, message)?;
+
+        // JSON omits `false` and 0.
+        let missing: fn(&Value) -> String =
+            match (schema["type"].as_str(), schema["format"].as_str()) {
+                (Some("boolean"), _) => |_| "false".to_owned(),
+                (Some("integer"), _) | (_, Some("uint64" | "int64")) => |_| "0".to_owned(),
+                _ => |_| "-".to_owned(),
+            };
+        Some(Column { field: Some(path.leak()), ..column(name.to_owned().leak(), missing) })
+    }
+
+    pub(crate) const fn multiline(self) -> Column {
+        Column { is_multiline: true, ..self }
     }
 
     /// Gives it a better name in tables. `--columns` takes both names.
@@ -79,18 +112,42 @@ impl Column {
 
 /// Returns a column that every table format shows.
 pub(crate) const fn column(header: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { header, title: header, wide: false, is_figure: false, cell }
+    Column {
+        header,
+        title: header,
+        wide: false,
+        is_figure: false,
+        is_multiline: false,
+        cell,
+        field: None,
+    }
 }
 
 /// Returns a column that `-o wide` shows, but not the default table.
 pub(crate) const fn wide(header: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { header, title: header, wide: true, is_figure: false, cell }
+    Column {
+        header,
+        title: header,
+        wide: true,
+        is_figure: false,
+        is_multiline: false,
+        cell,
+        field: None,
+    }
 }
 
 /// Returns a column with a bare number, which a spreadsheet can sum. Its header has the unit. Only CSV and `--columns`
 /// show it.
 pub(crate) const fn figure(header: &'static str, cell: fn(&Value) -> String) -> Column {
-    Column { header, title: header, wide: true, is_figure: true, cell }
+    Column {
+        header,
+        title: header,
+        wide: true,
+        is_figure: true,
+        is_multiline: false,
+        cell,
+        field: None,
+    }
 }
 
 /// Formats millionths as a bare number.
@@ -140,11 +197,6 @@ pub(crate) fn at(row: &Value, path: &str) -> String {
 /// Makes untrusted text a single line without control characters, which a terminal would interpret.
 pub(crate) fn plain(text: &str) -> String {
     text.replace(['\n', '\t'], " ").replace(char::is_control, "\u{fffd}")
-}
-
-/// Returns a field with each of its lines passed through [`plain`].
-pub(crate) fn lines(row: &Value, path: &str) -> String {
-    row[path].as_str().unwrap_or_default().lines().map(plain).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns a number; `0` if it is missing, since JSON omits zeros.
@@ -203,6 +255,11 @@ impl Output {
         let format = if self.is_structured() { Format::Ndjson } else { self.format };
         let no_headers = self.no_headers || !is_first;
         Output { format, no_headers, ..self.clone() }
+    }
+
+    /// Returns the options for rows that are this message of the API, such as `novacron.v1.Vm`.
+    pub(crate) fn of(&self, message: &'static str) -> Output {
+        Output { message, ..self.clone() }
     }
 
     /// Returns the options without `--columns`, for a second table.
@@ -313,28 +370,33 @@ impl Output {
     }
 
     /// Returns the columns that the format and `--columns` select.
-    fn shown<'a>(&self, columns: &'a [Column]) -> Result<Vec<&'a Column>> {
+    fn shown(&self, columns: &[Column]) -> Result<Vec<Column>> {
         if self.columns.is_empty() {
             let is_shown = |column: &&Column| {
                 self.format == Format::Csv
                     || !column.is_figure && (self.format == Format::Wide || !column.wide)
             };
-            return Ok(columns.iter().filter(is_shown).collect());
+            return Ok(columns.iter().filter(is_shown).copied().collect());
         }
         let named = |name: &String| {
             let is_named = |it: &str| it.eq_ignore_ascii_case(name.trim());
             let found = columns.iter().find(|column| is_named(column.header));
             let found = found.or_else(|| columns.iter().find(|column| is_named(column.title)));
-            found.ok_or_else(|| {
-                let heads: Vec<&str> = columns.iter().map(|column| column.title).collect();
-                Exit::Usage(format!("there is no column {name:?}; use one of {}", heads.join(", ")))
-            })
+            found.copied().or_else(|| Column::of_field(name.trim(), self.message)).ok_or_else(
+                || {
+                    let heads: Vec<&str> = columns.iter().map(|column| column.title).collect();
+                    Exit::Usage(format!(
+                        "there is no column {name:?}; use one of {}",
+                        heads.join(", ")
+                    ))
+                },
+            )
         };
         Ok(self.columns.iter().map(named).collect::<Result<_, _>>()?)
     }
 
     /// Renders a table. `width` is that of the terminal; scripts get each row on one line.
-    fn table(&self, rows: &[Value], columns: &[&Column], width: Option<u16>) -> String {
+    fn table(&self, rows: &[Value], columns: &[Column], width: Option<u16>) -> String {
         let mut table = Table::new();
         table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
         if !self.no_headers {

@@ -35,9 +35,14 @@ fn control_characters_are_replaced() {
 
 #[test]
 fn only_prose_wraps_to_the_terminal() {
-    let output =
-        Output { format: Format::Table, columns: Vec::new(), no_headers: true, collector: None };
-    let columns = [&column("ID", |row| at(row, "id")), &column("WHY", |row| at(row, "why"))];
+    let output = Output {
+        format: Format::Table,
+        columns: Vec::new(),
+        no_headers: true,
+        collector: None,
+        message: "",
+    };
+    let columns = [column("ID", |row| at(row, "id")), column("WHY", |row| at(row, "why"))];
     let why = "the disk of this node is nearly full";
     for (id, why, width, expected) in [
         ("a", why, None, "a  the disk of this node is nearly full"),

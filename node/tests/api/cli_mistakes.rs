@@ -48,6 +48,12 @@ async fn mistakes_are_named_with_their_remedy() {
             2,
             "owner: has a line break",
         ),
+        ("vm list --columns spec.failovr", 2, "there is no column"),
+        (
+            "vm list -o csv --columns name,spec.failover,spec.tpm,labels.app,labels.x",
+            0,
+            "web,stay,false,web,-",
+        ),
         ("vm list --columns phse", 2, "there is no column"),
         ("vm update web", 0, "VM web unchanged"),
         ("vm update web --memory +64", 2, "without a sign"),

@@ -254,7 +254,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListHostsRequest { page: Some(page), freshness: None };
             let (hosts, _) = all_pages!(session, HostsClient, list_hosts, request, hosts);
-            session.output.rows(&hosts, &columns(session, false))?;
+            session.output.of("novacron.v1.Host").rows(&hosts, &columns(session, false))?;
             hosts.iter().for_each(|host| problems::warn(session, host));
             // This only adds hints, so errors are ignored.
             if let Ok(cluster) = cluster::stale_view(session).await {

@@ -114,7 +114,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 operations
                     .sort_by_cached_key(|it| Reverse(it.created_at.parse::<Timestamp>().ok()));
             }
-            session.output.rows(&operations, &showing(COLUMNS, "CREATED", true))
+            session
+                .output
+                .of("novacron.v1.Operation")
+                .rows(&operations, &showing(COLUMNS, "CREATED", true))
         }
         Verb::Wait { id } => {
             session.await_operation(&format!("operation {id} completed"), &id).await

@@ -85,7 +85,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let omit_secrets = !session.output.shows_secrets();
             let vm = read(session, &project.resolve(session), &name, omit_secrets).await?;
             show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
-                session.output.row(&vm, &columns::columns_of(&vm))?;
+                session.output.of("novacron.v1.Vm").row(&vm, &columns::columns_of(&vm))?;
                 session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
                 listing::warn_of_problems(session, &vm);
                 Ok(())

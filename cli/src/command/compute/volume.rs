@@ -203,7 +203,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
             let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
             let columns = showing_used(COLUMNS, &["MEMORY OF"], &volumes);
-            session.output.rows(&volumes, &showing(&columns, "PROJECT", all_projects))
+            session
+                .output
+                .of("novacron.v1.Volume")
+                .rows(&volumes, &showing(&columns, "PROJECT", all_projects))
         }
         Verb::Resize { name, size, project } => {
             let request = v1::UpdateVolumeRequest {

@@ -261,7 +261,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let backups = list(session, project, vm.unwrap_or_default(), selector).await?;
-            session.output.rows(&backups, COLUMNS)
+            session.output.of("novacron.v1.Backup").rows(&backups, COLUMNS)
         }
         Verb::Get { backup, project } => {
             let backup = get(session, &project.resolve(session), &backup).await?;

@@ -107,7 +107,8 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
         // Last, so that the other columns keep their positions.
         columns.sort_by_key(|column| column.header == "MESSAGE");
     }
-    show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, &columns))?;
+    show_manifest(session, &vms)
+        .unwrap_or_else(|| session.output.of("novacron.v1.Vm").rows(&vms, &columns))?;
     vms.iter().for_each(|vm| warn_of_problems(session, vm));
     if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
 }
