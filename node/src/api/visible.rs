@@ -299,6 +299,12 @@ impl CallerView {
         let fingerprint = fingerprint::fingerprint(before.state(), changes(), &outcome);
         Ok(v1::Outcome { operation: String::new(), unchanged, fingerprint, ..outcome })
     }
+
+    /// Counts the writes of rows since an earlier view.
+    pub(super) fn changes_since(&self, before: &CallerView) -> usize {
+        let events = self.state().events.after(before.state().revision());
+        events.into_iter().flatten().map(|event| event.changes.len()).sum()
+    }
 }
 
 /// Whether a change writes a row that the state has already, apart from the time of the write.

@@ -186,3 +186,13 @@ async fn plan_shows_objects_without_secrets_and_grants_no_rights() {
     }
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn work_of_a_plan_is_bounded() {
+    let lab = Lab::start(1, 1, 0).await;
+    let batches = |count| vec![("ActOnVms", json!({"action": "stop", "filter": "name:"})); count];
+
+    assert_eq!(plan(&lab.client(), &batches(40)).await.len(), 40);
+    check_refusals(&lab.client(), &[("PlanChanges", request(&batches(1_000)), "split them")]).await;
+    lab.cluster.stop().await;
+}

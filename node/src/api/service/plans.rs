@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-use domain::rejected::Rejected;
+use domain::{limit, rejected::Rejected};
 use futures_util::FutureExt;
 use prost::{Message, bytes::Bytes};
 use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, ReflectMessage, Value};
@@ -17,6 +17,8 @@ use tonic_types::StatusExt;
 use crate::api::{Api, BODY_BYTES_MAX, Reply, auth, call, errors, visible::CallerView};
 
 const CALLS_MAX: usize = 1_000;
+/// The most rows that a plan changes. It bounds the work, since one call can change a thousand VMs.
+const ROWS_MAX: usize = 50_000;
 
 #[expect(clippy::expect_used, reason = "the build has encoded them")]
 static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
@@ -43,10 +45,22 @@ impl Plans for Api {
         let api: Arc<dyn AnyApi> = Arc::new(Api { store: store.clone(), ..self.clone() });
 
         let mut results = Vec::new();
+        let mut rows = 0;
         for dry_call in calls {
+            // A batch reads every VM, even if it selects none.
+            let least_rows =
+                if dry_call.method.name() == "ActOnVms" { limit::BATCH_MAX } else { 0 };
+            let before = store.latest()?;
+
             let result = call::within_plan(dry_call.make(api.clone())).await;
             let result = result.unwrap_or_else(|status| refused(&status));
             results.push(v1::PlannedResult { unfinished: store.finish_operations(), ..result });
+
+            rows += store.latest()?.changes_since(&before).max(least_rows);
+            if rows > ROWS_MAX {
+                let problem = format!("change more than {ROWS_MAX} rows together; split them");
+                return Err(errors::rejected(convert::invalid("calls", problem)));
+            }
 
             // Nothing in a plan waits, so other requests would get no turn.
             tokio::task::yield_now().await;
