@@ -15,6 +15,12 @@ use crate::v1;
 /// A credential as the API shows it.
 #[must_use]
 pub fn credential(credential: &Credential) -> v1::Credential {
+    // An invitation ends with its credential.
+    let invited_until_wall_ms = match credential.expires_wall_ms {
+        0 => credential.invited_until_wall_ms,
+        end => credential.invited_until_wall_ms.min(end),
+    };
+
     v1::Credential {
         id: credential.id.to_string(),
         name: credential.name.to_string(),
@@ -23,7 +29,7 @@ pub fn credential(credential: &Credential) -> v1::Credential {
         only: text_or_empty(credential.only.as_ref()),
         labels: grant_labels(credential.only.as_ref().and_then(Only::grant)),
         revoked: credential.revoked,
-        invited_until: format_time(credential.invited_until_wall_ms),
+        invited_until: format_time(invited_until_wall_ms),
         project: credential.scope.project().map(ToString::to_string).unwrap_or_default(),
         issuer: credential.login.as_ref().map_or_else(String::new, |it| it.issuer().to_string()),
         emergency: credential.emergency.clone().unwrap_or_default(),

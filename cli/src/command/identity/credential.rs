@@ -219,7 +219,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             if invite {
                 println!("{}", response.link);
                 eprintln!(
-                    "Send this link to {name}. It works once in a browser, for at most 7 days; `novacron credential revoke {name}` ends it."
+                    "Send this link to {name}. It works once in a browser, until the credential expires and for at most 7 days; `novacron credential revoke {name}` ends it."
                 );
                 return Ok(());
             }

@@ -130,6 +130,12 @@ async fn invitation_gives_its_credential_once() {
     let (_, invitation) = link.trim().split_once("/#invitation=").unwrap();
     shell.check(&[("credential list", 0, "INVITED UNTIL")]);
 
+    shell.ok("credential create visitor --invite --ttl 1h");
+    let list = shell.ok("credential list -o json").out;
+    let list: Vec<client::v1::Credential> = serde_json::from_str(&list).unwrap();
+    let visitor = list.iter().find(|row| row.name == "visitor").unwrap();
+    assert_eq!(visitor.invited_until, visitor.expires_at);
+
     // The invitation is no credential.
     let mut access: Value =
         serde_json::from_slice(&std::fs::read(shell.path("access.json")).unwrap()).unwrap();
