@@ -91,7 +91,9 @@ pub(crate) fn parse_mbit(text: &str) -> Result<u32, String> {
         _ => None,
     };
     let mbit = mbit.and_then(|mbit| u32::try_from(mbit).ok()).filter(|mbit| *mbit > 0);
-    mbit.ok_or_else(|| "a bandwidth is 1mbit or more, such as 100mbit or 2.5gbit".to_owned())
+    mbit.ok_or_else(|| {
+        "a bandwidth is a whole number of Mbit/s above 0, such as 100mbit or 2.5gbit".to_owned()
+    })
 }
 
 /// Formats an amount in the largest unit that divides it.
