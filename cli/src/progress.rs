@@ -31,6 +31,11 @@ impl TransferBar {
     pub(crate) fn advance(&self, bytes: u64) {
         self.0.inc(bytes);
     }
+
+    /// The bytes that have been transferred.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.0.position()
+    }
 }
 
 impl Drop for TransferBar {

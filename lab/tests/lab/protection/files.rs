@@ -148,11 +148,18 @@ async fn exports_and_templates_have_equal_disks() {
     }
     user.check("sed 's/^name: db/name: two/' one/db.yaml | novacron apply -f -; novacron vm list -l tier=gold", 0, &["two"]);
 
-    // The dashboard's way to a template.
+    // The dashboard's way to a template, and that of the CLI.
     let capture =
-        r#"novacron api /v1/projects/default/vms/db:captureImage --json '{"name": "golden"}'"#;
+        r#"novacron api /v1/projects/default/vms/db:captureImage --json '{"name": "four"}'"#;
     user.check(capture, 0, &["\"image\""]);
-    user.check("novacron vm create four --image golden --memory 128 --stopped; novacron vm export four four", 0, &[]);
-    user.check("qemu-img compare -F raw four/four-disk1.qcow2 a", 0, &["identical"]);
+    user.check("novacron image create five --from-vm db", 0, &[]);
+    for name in ["four", "five"] {
+        user.check(&format!("novacron vm create {name} --image {name} --memory 128 --stopped; novacron vm export {name} {name}"), 0, &[]);
+        user.check(
+            &format!("qemu-img compare -F raw {name}/{name}-disk1.qcow2 a"),
+            0,
+            &["identical"],
+        );
+    }
     user.check("ls -A . one | grep novacron-", 1, &[]);
 }

@@ -50,10 +50,6 @@ pub(super) async fn create(
         os: spec.os,
         ..Default::default()
     };
-    // An adopted VM has a disk, although its image has no files.
-    if parts.is_some_and(|files| files.is_empty()) && !vm.adopted {
-        return upload_and_create(session, request, &[]).await;
-    }
     if vm.phase != "stopped" {
         eprintln!(
             "warning: {origin} is {}, so the image has its present host keys and open files",
@@ -67,13 +63,19 @@ pub(super) async fn create(
             .await?;
     }
     let snapshot = Temporary::new(&vm.project, &vm.name, "image");
-    let raw = snapshot.with(session, download(session, &snapshot)).await?;
+    let (raw, data_bytes) = snapshot.with(session, download(session, &snapshot)).await?;
+
+    // Only the data can tell that a VM is simulated: imported, adopted and installed ones have no image files either.
+    if parts.is_some_and(|files| files.is_empty()) && data_bytes == 0 {
+        return upload_and_create(session, request, &[]).await;
+    }
+
     let source = Source { shrink: true, ..Source::new(None, raw.path().display().to_string()) };
     upload_and_create(session, request, &[source.fetch(None).await?]).await
 }
 
-/// Returns the root disk as a sparse file.
-async fn download(session: &Session, snapshot: &Temporary) -> Result<NamedTempFile> {
+/// Returns the root disk as a sparse file, and the size of its data.
+async fn download(session: &Session, snapshot: &Temporary) -> Result<(NamedTempFile, u64)> {
     let file = NamedTempFile::new().context("cannot create a temporary file")?;
     let unwritable = "cannot store the disk; check that TMPDIR has free space";
     let Temporary { project, vm, name } = snapshot.clone();
@@ -81,5 +83,5 @@ async fn download(session: &Session, snapshot: &Temporary) -> Result<NamedTempFi
     let request = v1::ReadSnapshotRequest { project, vm, snapshot: name, ..Default::default() };
 
     snapshot::download(session, request, file.as_file(), &bar, unwritable).await?;
-    Ok(file)
+    Ok((file, bar.bytes()))
 }
