@@ -239,3 +239,20 @@ pub async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm, Error> {
 pub async fn wait_done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
     client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap()
 }
+
+/// Lets the nodes in this process find the backup program. False if that was not built.
+pub fn link_backup_program() -> bool {
+    let program =
+        std::path::Path::new(env!("CARGO_BIN_EXE_novacron")).with_file_name(backup_job::PROGRAM);
+    if !program.exists() {
+        println!("SKIPPED a test with a store: run `scripts/cargo-all build` first");
+        return false;
+    }
+
+    // Another test may have made the link.
+    _ = std::os::unix::fs::symlink(
+        program,
+        std::env::current_exe().unwrap().with_file_name(backup_job::PROGRAM),
+    );
+    true
+}

@@ -1,7 +1,5 @@
 //! Recoveries into a simulated cloud, and their rehearsals. `protection/backups/recovery.rs` has those on own hosts.
 
-use std::path::Path;
-
 use cloud::Simulated;
 use eventually::until;
 use novacron::dev::RentedNodes;
@@ -16,22 +14,6 @@ const TO: &str = "--to cloud --image tiny";
 
 fn json(shell: &Shell, line: &str) -> Value {
     serde_json::from_str(&shell.ok(&format!("{line} -o json")).out).unwrap()
-}
-
-/// Lets the nodes in this process find the backup program. False if that was not built.
-fn link_backup_program() -> bool {
-    let program = Path::new(env!("CARGO_BIN_EXE_novacron")).with_file_name(backup_job::PROGRAM);
-    if !program.exists() {
-        println!("SKIPPED recoveries: run `scripts/cargo-all build` first");
-        return false;
-    }
-
-    // Another test may have made the link.
-    _ = std::os::unix::fs::symlink(
-        program,
-        std::env::current_exe().unwrap().with_file_name(backup_job::PROGRAM),
-    );
-    true
 }
 
 /// A site with the store `offsite`, and VMs on a network that is newer than the cluster's first backup.
@@ -97,7 +79,7 @@ fn identities(shell: &Shell) -> Vec<[Value; 4]> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rehearsal_changes_no_vm_and_leaves_nothing_rented() {
-    if !link_backup_program() {
+    if !crate::harness::link_backup_program() {
         return;
     }
     let (lab, shell) = site("cloud-of-a-rehearsal", 2).await;
@@ -133,7 +115,7 @@ async fn rehearsal_changes_no_vm_and_leaves_nothing_rented() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: it waits for the cluster's backup, and restores and migrates 30 VMs"]
 async fn thirty_vms_come_back_in_a_cloud_and_go_home() {
-    if !link_backup_program() {
+    if !crate::harness::link_backup_program() {
         return;
     }
     let (old, site) = site("cloud-of-a-recovery", 30).await;

@@ -77,6 +77,9 @@ async fn guest_waits_for_the_vm_before_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
+    if !crate::harness::link_backup_program() {
+        return;
+    }
     let (lab, shell) = start().await;
     shell.write("password", "secret");
     shell.check(&[
