@@ -6,7 +6,7 @@
 mod decide;
 mod steer;
 
-pub(crate) use steer::{ensure_not_in_turn, hold, steer};
+pub(crate) use steer::{ensure_not_in_turn, hold, keep_stopped, steer};
 
 use std::collections::BTreeMap;
 

@@ -75,6 +75,12 @@ pub(crate) fn start_hold(state: &State, vm: &Vm) -> Option<StartHold> {
     is_held.then_some(StartHold::Polled)
 }
 
+/// Tells the features that would start a VM again that it was asked to stop.
+pub(crate) fn stop_requested(draft: &mut Draft, vm: VmId) {
+    shutdown::keep_stopped(draft, vm);
+    maintenance::keep_stopped(draft, vm);
+}
+
 /// Whether a feature has a change that the guest gets only at its next start.
 pub(crate) fn waits_for_reboot(state: &State, vm: &Vm) -> bool {
     vm.addresses.iter().any(|nic| state.awaits_restart(vm, nic))

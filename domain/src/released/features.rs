@@ -221,6 +221,8 @@ features! {
         HostAndVmProblems,
         /// By default, a guard without a watchdog proves nothing.
         WatchdogsRequired,
+        /// A maintenance does not start a VM that its user has stopped meanwhile.
+        StopsOutlastMaintenance,
     }
 }
 

@@ -5,8 +5,9 @@ use super::{
     decide::{enter, fail, save, start_stopped},
 };
 use crate::{
-    Draft,
+    Draft, Feature,
     host::Host,
+    id::VmId,
     limit,
     operation::{self, Status, Steering},
     principal::Principal,
@@ -75,6 +76,24 @@ pub(crate) fn hold(draft: &mut Draft) {
         (turn.has_failed, turn.message) = (true, "the cluster was recovered".to_owned());
     }
     save(draft, row);
+}
+
+/// Leaves a VM stopped at the end of its machine's turn, if its user has stopped it too.
+pub(crate) fn keep_stopped(draft: &mut Draft, vm: VmId) {
+    let state = draft.state();
+    if !state.is_stopped_for_turn(vm)
+        || !state.has(Feature::StopsOutlastMaintenance)
+        || !draft.is_user_request()
+    {
+        return;
+    }
+
+    if let Some(mut row) = state.unfinished_maintenance().cloned() {
+        for turn in &mut row.turns {
+            turn.stopped.retain(|stopped| *stopped != vm);
+        }
+        draft.step(|draft| draft.put(row));
+    }
 }
 
 /// Refuses a user's change to the schedule of a host whose turn it is.

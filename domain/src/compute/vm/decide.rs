@@ -141,7 +141,7 @@ fn set_power_state(
     set_desired_state(draft, vm, operation, kind, |vm| vm.desired = desired)?;
 
     if matches!(kind, Kind::Stop | Kind::Kill) {
-        shutdown::keep_stopped(draft, id);
+        crate::hooks::stop_requested(draft, id);
     }
     Ok(())
 }

@@ -9,7 +9,7 @@ use novacron_domain::{
     operation::{OperationCommand, Status},
     rejected::Reason,
     shutdown::ShutdownCommand,
-    vm::{Desired, VmSpec},
+    vm::{Desired, VmCommand, VmSpec},
 };
 
 use crate::{
@@ -46,7 +46,10 @@ fn advance(world: &mut World, next: Next) -> Result<(), Reason> {
 fn world_at(step: Step) -> World {
     let mut world = with_running_spec(&[(1, 1)], &VmSpec { host: Some(name("h1")), ..spec() });
     world.apply_as_admin(begin(OPERATION, &[1])).unwrap();
+    continue_to(world, step)
+}
 
+fn continue_to(mut world: World, step: Step) -> World {
     while turn(&world).step != step {
         match turn(&world).step {
             Step::Pending => {
@@ -76,6 +79,16 @@ fn pinned_vm_is_stopped_only_for_the_turn() {
         assert_eq!(world.state.hosts[&id(1)].schedule, schedule);
         assert_eq!(status(&world), expected);
     }
+}
+
+#[test]
+fn vm_that_its_user_stops_during_the_turn_stays_stopped() {
+    let mut world = world_at(Step::Running);
+    let stop = VmCommand::Stop { vm: id(1), force: false, operation: id(900) };
+    world.apply_as_admin(Command::Vm(stop)).unwrap();
+
+    let world = continue_to(world, Step::Done);
+    assert_eq!(world.state.vms[&id(1)].desired, Desired::Stopped);
 }
 
 #[test]
