@@ -223,6 +223,8 @@ features! {
         WatchdogsRequired,
         /// A maintenance does not start a VM that its user has stopped meanwhile.
         StopsOutlastMaintenance,
+        /// A VM that waits for its turn in the start order is not down.
+        WaitingIsNotDown,
     }
 }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Rule, Signal, Subject, reading};
 use crate::{
-    State,
+    Feature, State,
     advice::AdviceMode,
     authority,
     backup_store::BackupStore,
@@ -49,6 +49,7 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
                 vm.desired == Desired::Running
                     && vm.passive().is_none()
                     && !is_down_with_host(state, vm)
+                    && !(state.has(Feature::WaitingIsNotDown) && state.starts_after(vm).is_some())
             };
             // A group replaces its members, and has a signal of its own.
             let is_replaced = |vm: &Vm| vm.group.as_ref().is_some_and(|member| !member.protected);

@@ -1,6 +1,7 @@
 //! Guests that start after other VMs.
 
 use novacron_domain::{
+    alert::{RuleCondition, Signal, Subject},
     envelope::Command,
     instance::{Action, ObservedState},
     limit,
@@ -9,6 +10,7 @@ use novacron_domain::{
 
 use crate::{
     compute::disks::{create, next_action, place, report},
+    monitoring::alert,
     world::{World, id, name, spec},
 };
 
@@ -62,4 +64,16 @@ fn wait_ends_if_the_other_is_stopped_or_never_comes_up() {
         world.tick(1_000);
         assert!(!waits(&world));
     }
+}
+
+#[test]
+fn waiting_vm_is_not_down() {
+    let mut world = prepared(&[]);
+    alert::set(&mut world, alert::rule("down", Signal::VmDown, RuleCondition::Above(0), 0))
+        .unwrap();
+    world.tick(5_000);
+
+    let rule = name("down");
+    let down: Vec<_> = world.state.alerts_of(&rule).map(|alert| alert.subject.clone()).collect();
+    assert_eq!(down, [Subject::Vm(id(1))]);
 }

@@ -31,7 +31,7 @@ use crate::world::{World, health, id, name, spec};
 const WALL_MS: u64 = 1_700_000_000_000;
 const SUBJECT: Subject = Subject::Node(1);
 
-fn rule(rule_name: &str, signal: Signal, condition: RuleCondition, for_ms: u64) -> Rule {
+pub(crate) fn rule(rule_name: &str, signal: Signal, condition: RuleCondition, for_ms: u64) -> Rule {
     Rule {
         name: name(rule_name),
         signal,
@@ -45,7 +45,7 @@ fn rule(rule_name: &str, signal: Signal, condition: RuleCondition, for_ms: u64) 
     }
 }
 
-fn set(world: &mut World, rule: Rule) -> Result<Outcome, Rejected> {
+pub(crate) fn set(world: &mut World, rule: Rule) -> Result<Outcome, Rejected> {
     world.apply_as_admin(Command::Alert(AlertCommand::SetRule(Box::new(rule))))
 }
 
