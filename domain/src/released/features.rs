@@ -225,6 +225,8 @@ features! {
         StopsOutlastMaintenance,
         /// A VM that waits for its turn in the start order is not down.
         WaitingIsNotDown,
+        /// A changed NIC is recognised by its address, and a change that could mean several is refused.
+        NicsMatchedByAddress,
     }
 }
 

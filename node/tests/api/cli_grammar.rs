@@ -72,3 +72,45 @@ async fn one_command_changes_one_part_or_many_vms() {
     assert_eq!(nics(), [before[0].clone(), before[2].clone()]);
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nic_never_gets_the_mac_address_of_its_neighbour() {
+    let lab = Lab::start_with_networks(1, 1).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    shell.ok("network create lan --prefix 10.200.0.0/24");
+    let macs = || {
+        let vm: Value = serde_json::from_str(&shell.ok("vm get a -o json").out).unwrap();
+        vm["macs"].as_array().unwrap().clone()
+    };
+
+    // The NICs before and after, and the old position of each that stays. None stays if the change is refused.
+    let table: [(&str, &str, &[usize]); _] = [
+        ("lan,address=10.200.0.5 lan,address=10.200.0.6", "lan,address=10.200.0.6", &[1]),
+        ("lan,address=10.200.0.5 lan,address=10.200.0.6", "lan,address=10.200.0.6 lan", &[1, 0]),
+        ("lan,bandwidth=10mbit lan", "lan", &[1]),
+        ("lan lan lan", "lan lan", &[0, 1]),
+        ("lan lan", "lan,bandwidth=10mbit lan", &[0, 1]),
+        ("lan lan", "lan,bandwidth=10mbit", &[]),
+        ("lan nat lan", "nat lan", &[1, 2]),
+        ("nat lan lan", "lan", &[]),
+    ];
+    for (before, after, kept) in table {
+        let options = |nics: &str| format!("--nic {}", nics.replace(' ', " --nic "));
+        shell.ok(&format!("vm create a --image tiny --stopped {}", options(before)));
+        let old = macs();
+
+        let update = format!("vm update a {}", options(after));
+        if kept.is_empty() {
+            shell.check(&[(&update, 2, "could be one of several NICs")]);
+            shell.ok(&format!("vm update a --nic lan,mac={}", old[1].as_str().unwrap()));
+        } else {
+            let removed = (0..old.len()).find(|at| !kept.contains(at));
+            let loss = removed.map(|at| format!("loses its NIC number {}", at + 1));
+            shell.check(&[(&update, 0, &loss.unwrap_or_default())]);
+            assert_eq!(macs(), Vec::from_iter(kept.iter().map(|at| old[*at].clone())), "{update}");
+        }
+        shell.ok("vm delete a --now");
+    }
+    lab.cluster.stop().await;
+}

@@ -8,6 +8,7 @@ use super::{Network, Nic, Vm};
 use crate::{
     State,
     id::{Digest, VmId},
+    rejected::{Rejected, Violation},
 };
 
 /// The first byte of allocated addresses: unicast and locally administered.
@@ -112,6 +113,73 @@ pub(super) fn allocate(state: &State, id: VmId, vm: Option<&Vm>, nics: &[Nic]) -
     });
     let is_taken = |mac: Mac| state.has_mac(mac);
     assign(id, previous.unwrap_or_default(), nics, is_taken)
+}
+
+/// Returns a VM's new NICs, each with its MAC address if the order on its network does not tell which one it is.
+pub(super) fn recognise(old: &Vm, nics: &[Nic]) -> Result<Vec<Nic>, Rejected> {
+    let macs = old.nic_macs();
+    let is_held = |nic: &Nic| nic.mac.is_some_and(|mac| macs.contains(&mac));
+    let mut new = nics.to_vec();
+
+    for position in 0..new.len() {
+        let nic = &new[position];
+        let with_address = |at: &usize| {
+            old.addresses.iter().any(|held| held.mac == macs[*at] && Some(held.ipv4) == nic.address)
+        };
+        let found = unclaimed(old, &new, &nic.network).into_iter().find(with_address);
+        new[position].mac = nic.mac.or(found.map(|at| macs[at]));
+    }
+
+    // The others keep their order, which is ambiguous only on a network that loses some of its NICs.
+    for (position, nic) in nics.iter().enumerate() {
+        let mut candidates = unclaimed(old, &new, &nic.network);
+        let open = new.iter().filter(|other| other.network == nic.network && !is_held(other));
+        if new[position].mac.is_some() || candidates.len() <= open.count() {
+            continue;
+        }
+
+        candidates.retain(|at| old.spec.nics[*at] == *nic);
+        if candidates.len() > 1 {
+            let aligned = aligned(&old.spec.nics, nics, position);
+            candidates.retain(|at| Some(*at) == aligned);
+        }
+
+        let Some(at) = candidates.pop() else {
+            let message = "could be one of several NICs on its network; give it the MAC address or the IP address of \
+                           the one that stays";
+            let violation = Violation::new(format!("spec.nics[{position}]"), message);
+            return Rejected::check_violations(vec![violation]).map(|()| new);
+        };
+        new[position].mac = Some(macs[at]);
+    }
+    Ok(new)
+}
+
+/// Returns the positions of a VM's NICs on a network whose MAC address none of the `new` ones names.
+fn unclaimed(old: &Vm, new: &[Nic], network: &Network) -> Vec<usize> {
+    let is_unclaimed = |mac: Mac| new.iter().all(|nic| nic.mac != Some(mac));
+    let nics = old.spec.nics.iter().zip(old.nic_macs()).enumerate();
+    nics.filter(|(_, (nic, mac))| nic.network == *network && is_unclaimed(*mac))
+        .map(|(at, _)| at)
+        .collect()
+}
+
+/// Returns the old position of a NIC if the list is unchanged up to it, or if removals can have led to the new list in
+/// only one way.
+fn aligned(old: &[Nic], new: &[Nic], position: usize) -> Option<usize> {
+    if old.starts_with(&new[..=position]) {
+        return Some(position);
+    }
+
+    let mut forwards = 0..old.len();
+    let mut backwards = 0..old.len();
+    let first: Option<Vec<_>> =
+        new.iter().map(|nic| forwards.find(|at| old[*at] == *nic)).collect();
+    let last: Option<Vec<_>> =
+        new.iter().rev().map(|nic| backwards.rfind(|at| old[*at] == *nic)).collect();
+
+    let first = first?[position];
+    (first == last?[new.len() - 1 - position]).then_some(first)
 }
 
 /// Allocates addresses for a VM that is undeleted with these NICs. It keeps those that no other VM has asked for since.

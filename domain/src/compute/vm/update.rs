@@ -150,7 +150,11 @@ fn check_pin(draft: &Draft, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
 fn update_addresses(draft: &mut Draft, vm: &mut Vm, old: &Vm) -> Result<(), Rejected> {
     let spec = vm.spec.clone();
     if spec.nics != old.spec.nics && draft.state().has(Feature::StoredMacs) {
-        vm.macs = mac::allocate(draft.state(), vm.id, Some(old), &spec.nics);
+        let mut nics = spec.nics.clone();
+        if draft.state().has(Feature::NicsMatchedByAddress) {
+            nics = mac::recognise(old, &nics)?;
+        }
+        vm.macs = mac::allocate(draft.state(), vm.id, Some(old), &nics);
     } else if spec.publish == old.spec.publish && spec.rent == old.spec.rent {
         return Ok(());
     }

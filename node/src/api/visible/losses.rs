@@ -282,7 +282,9 @@ fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (&'static st
         Asset::Standby => ("standby", "is no longer copied to its standby site".to_owned()),
         Asset::Firewall => ("firewall", format!("loses its last firewall, and {}", open_at())),
         Asset::NotExposed => ("firewall", format!("has no firewall, and {}", open_at())),
-        Asset::Nic(index) => ("nic", format!("loses its NIC number {}", index + 1)),
+        Asset::Nic(index) => {
+            ("nic", format!("loses its NIC number {}", removed_nic(index, old, new) + 1))
+        }
         Asset::Address(ip) => ("address", format!("loses its address {ip}")),
         Asset::ExternalAddress(ip) => {
             ("external_address", format!("loses its external address {ip}"))
@@ -292,6 +294,13 @@ fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (&'static st
             ("dns_name", format!("loses its DNS name {}.{}.internal", old.name, old.project))
         }
     }
+}
+
+/// Returns the old position of the NIC whose removal has left the place `index` empty.
+fn removed_nic(index: usize, old: &Vm, new: &Vm) -> usize {
+    let kept = new.nic_macs();
+    let mut removed = old.nic_macs().into_iter().enumerate().filter(|(_, mac)| !kept.contains(mac));
+    removed.nth(index.saturating_sub(kept.len())).map_or(index, |(position, _)| position)
 }
 
 fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Vec<v1::Loss> {
