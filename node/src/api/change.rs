@@ -218,6 +218,7 @@ impl Api {
         let mut before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
         if let Command::Vm(VmCommand::Create { project, name, spec, .. }) = &command {
             let may_warn = spec.pool.is_some()
+                || spec.rent.is_some()
                 || !spec.failover_after.is_empty()
                 || cloud_init::doubt(spec, None).is_some();
             before = before.filter(|view| may_warn || view.has_vm_group(project, name));

@@ -54,6 +54,8 @@ async fn mistakes_are_named_with_their_remedy() {
             0,
             "web,stay,false,web,-",
         ),
+        ("vm update web --rent 0.50/h", 0, "project default may rent nowhere"),
+        ("vm-group create far --image tiny --min 0 --max 1 --rent 0.50/h", 0, "may rent nowhere"),
         ("vm list --columns phse", 2, "there is no column"),
         ("vm update web", 0, "VM web unchanged"),
         ("vm update web --memory +64", 2, "without a sign"),

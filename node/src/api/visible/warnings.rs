@@ -44,7 +44,7 @@ impl CallerView {
                 .chain(more_sockets(old, new))
                 .chain(managed(old, new))
                 .chain(faulty_order(self.state(), Some(old), new))
-                .chain(doubtful_seed(&**new, &new.spec, Some(&old.spec)))
+                .chain(idle_parts(self.state(), &**new, &new.spec, Some(&old.spec)))
                 .chain(copies.unwrap_or_default())
                 .collect();
         }
@@ -52,15 +52,18 @@ impl CallerView {
         if let Change::Vm(Row::Put(new)) = change
             && self.sees_row(&**new)
         {
-            let seed = doubtful_seed(&**new, &new.spec, None).filter(|_| kind == Vm::KIND);
-            return faulty_order(self.state(), None, new).into_iter().chain(seed).collect();
+            let mut warnings = Vec::from_iter(faulty_order(self.state(), None, new));
+            if kind == Vm::KIND {
+                warnings.extend(idle_parts(self.state(), &**new, &new.spec, None));
+            }
+            return warnings;
         }
         if let Change::VmGroup(Row::Put(new)) = change
             && self.sees_row(&**new)
         {
             let old = before.vm_groups.get(&new.id).map(|old| &*old.template.spec);
-            let seed = doubtful_seed(&**new, &new.template.spec, old);
-            return self.rollout(before, new).into_iter().chain(seed).collect();
+            let idle = idle_parts(self.state(), &**new, &new.template.spec, old);
+            return self.rollout(before, new).into_iter().chain(idle).collect();
         }
         if let Change::CloudMigration(row) = change {
             return self.migration_warnings(before, row);
@@ -394,14 +397,33 @@ fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
     Some(about(new, "object_lock", message))
 }
 
-/// Warns of user data or a network configuration that only some guests read.
-fn doubtful_seed<R: Registered>(
+/// Warns of the new parts of a spec that may have no effect.
+fn idle_parts<R: Registered>(
+    state: &State,
     row: &R,
     spec: &VmSpec,
     old: Option<&VmSpec>,
-) -> Option<v1::Warning> {
-    let reason = cloud_init::doubt(spec, old)?;
-    Some(about(row, "cloud_init", format!("{} may not be set up: {reason}", row.name())))
+) -> Vec<v1::Warning> {
+    let mut warnings = Vec::new();
+    let name = row.name();
+
+    if let Some(reason) = cloud_init::doubt(spec, old) {
+        warnings.push(about(row, "cloud_init", format!("{name} may not be set up: {reason}")));
+    }
+
+    if spec.rent.is_some()
+        && old.is_none_or(|old| old.rent.is_none())
+        && let Some(project) = row.project().and_then(|project| state.projects.get(project))
+        && project.offers.providers.is_empty()
+    {
+        let project = &project.name;
+        let message = format!(
+            "{name} gets no rented machine, since project {project} may rent nowhere; an admin allows that with \
+             `novacron project update {project} --rent`"
+        );
+        warnings.push(about(row, "price_limit", message));
+    }
+    warnings
 }
 
 /// Warns of a new start order that is circular, or names a missing VM. A manifest may still create that.
