@@ -94,27 +94,44 @@ impl PendingOperations {
     }
 }
 
-/// Splits a text such as `VM web created` into object and verb. The verb of a move includes its destination.
-fn split_verb(what: &str) -> (&str, &str) {
-    let phrase = [" encrypted and moved to ", " moved to "].iter().find_map(|verb| what.find(verb));
-    match phrase.or_else(|| what.rfind(' ')) {
-        Some(space) => (&what[..space], &what[space + 1..]),
-        None => (what, "done"),
+/// The message of a success, in two parts, from which those of a wait and a failure are made too.
+#[derive(Clone, Copy)]
+pub(crate) struct Done<'a> {
+    /// Such as `VM web`.
+    pub(crate) object: &'a str,
+    /// Such as `created` or `rolled back`.
+    pub(crate) verb: &'a str,
+}
+
+impl Done<'_> {
+    /// Takes a message whose verb is its last word.
+    fn from_text(what: &str) -> Done<'_> {
+        let (object, verb) = what.rsplit_once(' ').unwrap_or((what, ""));
+        Done { object, verb }
+    }
+
+    fn text(self) -> String {
+        format!("{} {}", self.object, self.verb).trim_end().to_owned()
+    }
+
+    fn still_running(self, status_text: &str, operation: &str) -> String {
+        let Done { object, verb } = self;
+        format!(
+            "{object} is not {} yet: {status_text}\nThe operation continues: `novacron operation wait {operation}` follows \
+             it, `novacron operation cancel {operation}` cancels it",
+            if verb.is_empty() { "done" } else { verb }
+        )
     }
 }
 
 /// Returns the message for an operation that continues after the command has ended.
 pub(crate) fn still_running_text(what: &str, status_text: &str, operation: &str) -> String {
-    let (object, done) = split_verb(what);
-    format!(
-        "{object} is not {done} yet: {status_text}\nThe operation continues: `novacron operation wait {operation}` follows \
-         it, `novacron operation cancel {operation}` cancels it"
-    )
+    Done::from_text(what).still_running(status_text, operation)
 }
 
 /// Returns the message for an operation that was rolled back or is stuck.
-fn failure_text(what: &str, ended: &v1::Operation) -> String {
-    let (object, done) = split_verb(what);
+fn failure_text(Done { object, verb }: Done<'_>, ended: &v1::Operation) -> String {
+    let done = if verb.is_empty() { "done" } else { verb };
     let status_text = match ended.message.as_str() {
         "" => ended.status.replace('_', " "),
         message => plain(message),
@@ -149,7 +166,12 @@ impl Session {
     pub(crate) async fn finish(&self, what: &str, outcome: Option<v1::Outcome>) -> Result<()> {
         let outcome = outcome.unwrap_or_default();
         let result = serde_json::to_value(&outcome)?;
-        self.finish_with(what, &outcome, result).await
+        self.finish_with(Done::from_text(what), &outcome, result).await
+    }
+
+    /// Like `finish`, for a verb of several words.
+    pub(crate) async fn finish_as(&self, what: Done<'_>, outcome: &v1::Outcome) -> Result<()> {
+        self.finish_with(what, outcome, serde_json::to_value(outcome)?).await
     }
 
     /// Like `finish`, but structured output also has the VM's name, since a command may change several.
@@ -161,7 +183,7 @@ impl Session {
     ) -> Result<()> {
         let mut result = serde_json::to_value(outcome)?;
         result["name"] = name.into();
-        self.finish_with(&format!("VM {name} {done}"), outcome, result).await
+        self.finish_with(Done { object: &format!("VM {name}"), verb: done }, outcome, result).await
     }
 
     /// Like `finish_vm`, for one of the VMs that a command has selected.
@@ -174,10 +196,15 @@ impl Session {
         let mut result = serde_json::to_value(outcome)?;
         result["name"] = vm.name.clone().into();
         result["project"] = vm.project.clone().into();
-        self.finish_with(what, outcome, result).await
+        self.finish_with(Done::from_text(what), outcome, result).await
     }
 
-    async fn finish_with(&self, what: &str, outcome: &v1::Outcome, result: Value) -> Result<()> {
+    async fn finish_with(
+        &self,
+        what: Done<'_>,
+        outcome: &v1::Outcome,
+        result: Value,
+    ) -> Result<()> {
         self.client.record_revision(outcome.revision);
         self.warn_of(outcome);
 
@@ -196,7 +223,7 @@ impl Session {
 
     async fn await_outcome(
         &self,
-        what: &str,
+        what: Done<'_>,
         outcome: &v1::Outcome,
         mut result: Value,
     ) -> Result<()> {
@@ -205,9 +232,9 @@ impl Session {
         }
         result["status"] = "done".into();
         if outcome.operation.is_empty() {
-            return self.report(what, result);
+            return self.report(&what.text(), result);
         }
-        let (text, ended) = self.watch_operation(what, &outcome.operation).await?;
+        let (text, ended) = self.watch(what, &outcome.operation).await?;
         // Report the name even if the user gave an id.
         if !ended.vm.is_empty() {
             result["name"] = ended.vm.into();
@@ -239,6 +266,10 @@ impl Session {
         what: &str,
         operation: &str,
     ) -> Result<(String, v1::Operation)> {
+        self.watch(Done::from_text(what), operation).await
+    }
+
+    async fn watch(&self, what: Done<'_>, operation: &str) -> Result<(String, v1::Operation)> {
         /// Extra time after the timeout, for the last response.
         const GRACE: Duration = Duration::from_secs(2);
         /// The beginnings of messages about storage that may need an admin.
@@ -247,8 +278,8 @@ impl Session {
         let bar = ProgressBar::new_spinner();
         bar.enable_steady_tick(Duration::from_millis(100));
         let mut last = v1::Operation::default();
-        self.pending.add(operation, still_running_text(what, "accepted", operation));
-        let (object, others) = (split_verb(what).0, self.pending.lines().len().saturating_sub(1));
+        self.pending.add(operation, what.still_running("accepted", operation));
+        let (object, others) = (what.object, self.pending.lines().len().saturating_sub(1));
         let others = if others == 0 { String::new() } else { format!(" ({others} more to go)") };
         // Without a terminal there is no spinner that shows why the command waits.
         let mut must_explain = bar.is_hidden() && !self.output.is_structured();
@@ -262,7 +293,7 @@ impl Session {
             }
             last = current.clone();
             last.message = plain(&last.message);
-            self.pending.add(operation, still_running_text(what, status_text(&last), operation));
+            self.pending.add(operation, what.still_running(status_text(&last), operation));
         });
         // A call to unreachable nodes would outlast the timeout.
         let ended = tokio::time::timeout(self.timeout.saturating_add(GRACE), ended)
@@ -276,7 +307,7 @@ impl Session {
             }
             Err(error @ Error::Unreachable(_)) => {
                 if !self.output.is_structured() {
-                    eprintln!("{}", still_running_text(what, status_text(&last), operation));
+                    eprintln!("{}", what.still_running(status_text(&last), operation));
                 }
                 return Err(error.into());
             }
@@ -288,7 +319,8 @@ impl Session {
                     "" => String::new(),
                     message => format!(" ({})", plain(message)),
                 };
-                let text = format!("{what} in {:.1} s{note}", started.elapsed().as_secs_f64());
+                let text =
+                    format!("{} in {:.1} s{note}", what.text(), started.elapsed().as_secs_f64());
                 Ok((text, ended))
             }
             _ => Err(Exit::Stuck(failure_text(what, &ended)).into()),
@@ -354,8 +386,8 @@ fn waits_on_host(operation: &v1::Operation) -> bool {
 }
 
 /// Returns the error for an expired timeout. An operation that waits for a host counts as stuck.
-fn timeout_error(what: &str, operation: &str, last: &v1::Operation) -> Exit {
-    let text = still_running_text(what, status_text(last), operation);
+fn timeout_error(what: Done<'_>, operation: &str, last: &v1::Operation) -> Exit {
+    let text = what.still_running(status_text(last), operation);
     if waits_for_host(last) { Exit::Stuck(text) } else { Exit::Timeout(text) }
 }
 
@@ -364,10 +396,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn verb_of_a_move_includes_its_destination() {
-        for verb in ["created", "moved to pool fast", "encrypted and moved to its host"] {
-            assert_eq!(split_verb(&format!("disks of VM web {verb}")), ("disks of VM web", verb));
-        }
+    fn verb_of_several_words_stays_whole() {
+        let text = Done { object: "VM web", verb: "rolled back" }.still_running("queued", "7");
+        assert!(text.starts_with("VM web is not rolled back yet: queued"), "{text}");
     }
 
     #[test]
@@ -375,7 +406,7 @@ mod tests {
         let check = |status: &str, message: &str, expected: &str| {
             let [id, status, message] = ["7", status, message].map(str::to_owned);
             let ended = v1::Operation { id, status, message, ..Default::default() };
-            assert_eq!(failure_text("VM web created", &ended), expected);
+            assert_eq!(failure_text(Done::from_text("VM web created"), &ended), expected);
         };
         check("rolled_back", "cancelled", "VM web was not created: cancelled");
         check("rolled_back", "", "VM web was not created: rolled back");
@@ -386,8 +417,10 @@ mod tests {
              `novacron operation abandon 7` gives it up",
         );
         let (kind, status) = ("delete".to_owned(), "stuck".to_owned());
-        let text =
-            failure_text("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
+        let text = failure_text(
+            Done::from_text("VM web deleted"),
+            &v1::Operation { kind, status, ..Default::default() },
+        );
         assert!(text.contains("retry") && !text.contains("abandon"), "{text}");
     }
 

@@ -271,7 +271,6 @@ async fn roll_back_vm(
     name: &str,
     discard_memory: bool,
 ) -> Result<()> {
-    let done = format!("VM {} rolled back", vm.label);
     let list = format!("novacron snapshot list {}", vm.name);
     let snapshot = get(session, vm.project.clone(), vm.vm.clone(), name.to_owned(), true).await?;
 
@@ -280,7 +279,7 @@ async fn roll_back_vm(
     for volume in snapshot.skipped_volumes {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
     }
-    session.finish(&done, Some(outcome)).await?;
+    session.finish_vm(&vm.label, "rolled back", &outcome).await?;
     eprintln!("the disks' previous contents are kept for a day: `{list}` shows them as replaced-N");
     Ok(())
 }

@@ -315,5 +315,6 @@ async fn move_volume(
         encrypt: to.encrypt,
     };
     let outcome = change!(session, VolumesClient, move_volume, request).await?;
-    session.finish(&format!("volume {name} {}", to.result()), Some(outcome)).await
+    let object = format!("volume {name}");
+    session.finish_as(crate::progress::Done { object: &object, verb: &to.result() }, &outcome).await
 }

@@ -4,7 +4,7 @@ use anyhow::Result;
 use client::v1::{self, vms_client::VmsClient};
 
 use super::{Target, look_up};
-use crate::{Session, change, command::compute::volume};
+use crate::{Session, change, command::compute::volume, progress::Done};
 
 /// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
 pub(super) async fn run(
@@ -29,7 +29,6 @@ pub(super) async fn run(
         let done = if to.encrypt && !volume.encrypt { "encrypted" } else { "moved" };
         eprintln!("warning: volume {} is not {done}; use `novacron volume move`", volume.name);
     }
-    session
-        .finish_target(target, &format!("disks of VM {} {}", target.label, to.result()), &outcome)
-        .await
+    let object = format!("disks of VM {}", target.label);
+    session.finish_as(Done { object: &object, verb: &to.result() }, &outcome).await
 }

@@ -302,6 +302,9 @@ impl Hosts for Api {
 
     async fn restore_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
+        // The outcome names the last VM that returns.
+        crate::api::call::note_subject(["", &host]);
+
         let verb = Scheduling { host, schedule: "restore".to_owned() };
         self.change_with_digest(SCHEDULING, mutation, &verb, |verb, view, operation| {
             let (state, row) = (view.full_state()?, find_host(view, &verb.host)?);

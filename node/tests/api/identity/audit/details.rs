@@ -63,3 +63,15 @@ async fn large_change_continues_in_records_that_syslog_does_not_cut() {
     assert_eq!(changes.flat_map(|changed| changed.fields).count(), labels.len());
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_of_a_host_is_recorded_for_that_host() {
+    let lab = Lab::start(1, 2, 0).await;
+    let shell = use_cluster(&lab).await;
+    let host = get_vm(&lab.client(), "web").await.unwrap().host;
+
+    shell.ok(&format!("host drain {host}"));
+    shell.ok(&format!("host restore {host}"));
+    shell.check(&[("audit list -o csv --columns CALL,OBJECT", 0, &format!("RestoreHost,{host}"))]);
+    lab.cluster.stop().await;
+}

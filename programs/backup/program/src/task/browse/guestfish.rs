@@ -202,11 +202,7 @@ impl Guestfish {
         let errors = self.new_errors();
         let Some((_, error)) = errors.split_once("libguestfs: error: ") else { return Ok(()) };
 
-        // It begins with the name of the call, and may end with hints for libguestfs' developers.
-        let error = error.split_once(": ").map_or(error, |(_, rest)| rest);
-        let reason = error.split("\nThis usually").next().unwrap_or_default();
-        let reason = reason.split_whitespace().collect::<Vec<_>>().join(" ");
-
+        let reason = reason(error);
         let has_crashed = errors.contains("appliance closed the connection")
             || errors.contains("call launch before");
         Err(if has_crashed { Error::Broken(reason) } else { Error::Refused(reason) })
@@ -256,6 +252,16 @@ fn command(home: &Home, sockets: &[PathBuf]) -> std::process::Command {
     command
 }
 
+/// Shortens an error of libguestfs. It may begin with the name of the call, and end with hints for developers.
+fn reason(error: &str) -> String {
+    let error = match error.split_once(": ") {
+        Some((call, rest)) if !call.contains(' ') => rest,
+        Some(_) | None => error,
+    };
+    let reason = error.split("\nThis usually").next().unwrap_or_default();
+    reason.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 /// Writes an argument as one quoted word, after a space.
 fn quote(argument: &[u8]) -> String {
     let mut word = " \"".to_owned();
@@ -271,6 +277,13 @@ fn quote(argument: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn error_keeps_its_reason() {
+        let no_appliance = "cannot find any suitable appliance (search path: /usr/lib/guestfs)";
+        assert_eq!(super::reason(no_appliance), no_appliance);
+        assert_eq!(super::reason("ls: /a: No such\nfile\nThis usually means"), "/a: No such file");
+    }
+
     #[test]
     fn argument_has_no_character_with_a_meaning() {
         for (argument, expected) in [
