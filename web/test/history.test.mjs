@@ -250,3 +250,13 @@ test("a host's balancing is printed in the cluster's order, and fetched once a m
   await skip(120);
   assert.equal(calls, whileVisible);
 });
+
+for (const [address, api] of [["/vms/default/seed-00001", /\/v1\/projects\/default\/vms\/[\w-]+$/], ["/hosts/host-0001", /\/v1\/hosts\/host-0001$/]]) {
+  test(`${address} shows a background step that keeps failing, as text`, async () => {
+    const problem = "cannot merge the layers: <b>Permission denied</b>";
+    const page = await browser.visit("/");
+    await page.route(({ pathname }) => api.test(pathname), async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), problems: [problem] } }));
+    await page.goto(browser.address + address);
+    await page.getByText(problem).waitFor();
+  });
+}
