@@ -329,7 +329,7 @@ def test_planned_values_are_true(tofu):
 
     for name in "lan", "dmz":
         novacron(f"network create {name}")
-    for other, networks in enumerate([["lan", "dmz"], ["dmz", "dmz"], ["dmz", "lan", "dmz"], ["lan", "dmz"]]):
+    for other, networks in enumerate([["lan", "dmz"], ["dmz", "dmz"], ["dmz", "lan", "dmz"], ["dmz", "lan"]]):
         tofu.write(config(networks, other))
         tofu("apply", "-auto-approve")
         (state,) = [

@@ -43,6 +43,7 @@ def test_changes_touch_only_their_resource(tofu, cluster, monkeypatch):
     tofu.apply(shop(), {"vm.web": "update"})
     assert get("vm get web")["spec"]["labels"] == {"managed-by": "terraform"}
     tofu.apply(shop(nics=[NIC | {"bandwidth_mbit": 10}, NIC]), {"vm.web": "update"})
+    tofu.apply(shop(nics=[NIC | {"bandwidth_mbit": 10}]), {"vm.web": "update"})
     text = tofu.apply(shop(name="front", memory_mib=128), {"vm.web": "update"})
     assert "VM front needs a restart" in text
     assert (get("vm get front")["id"], get("vm get front")["restartNeeded"]) == (web["id"], True)

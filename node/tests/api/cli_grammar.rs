@@ -88,11 +88,11 @@ async fn nic_never_gets_the_mac_address_of_its_neighbour() {
     let table: [(&str, &str, &[usize]); _] = [
         ("lan,address=10.200.0.5 lan,address=10.200.0.6", "lan,address=10.200.0.6", &[1]),
         ("lan,address=10.200.0.5 lan,address=10.200.0.6", "lan,address=10.200.0.6 lan", &[1, 0]),
-        ("lan,bandwidth=10mbit lan", "lan", &[1]),
+        ("lan,bandwidth=10mbit lan", "lan", &[]),
         ("lan lan lan", "lan lan", &[0, 1]),
         ("lan lan", "lan,bandwidth=10mbit lan", &[0, 1]),
         ("lan lan", "lan,bandwidth=10mbit", &[]),
-        ("lan nat lan", "nat lan", &[1, 2]),
+        ("lan nat lan", "lan nat", &[0, 1]),
         ("nat lan lan", "lan", &[]),
     ];
     for (before, after, kept) in table {

@@ -130,28 +130,25 @@ pub(super) fn recognise(old: &Vm, nics: &[Nic]) -> Result<Vec<Nic>, Rejected> {
         new[position].mac = nic.mac.or(found.map(|at| macs[at]));
     }
 
-    // The others keep their order, which is ambiguous only on a network that loses some of its NICs.
+    // The others keep their order. That is ambiguous on a network that loses some NICs, unless only later ones change.
+    let mut violations = Vec::new();
     for (position, nic) in nics.iter().enumerate() {
-        let mut candidates = unclaimed(old, &new, &nic.network);
+        let candidates = unclaimed(old, &new, &nic.network);
         let open = new.iter().filter(|other| other.network == nic.network && !is_held(other));
         if new[position].mac.is_some() || candidates.len() <= open.count() {
             continue;
         }
 
-        candidates.retain(|at| old.spec.nics[*at] == *nic);
-        if candidates.len() > 1 {
-            let aligned = aligned(&old.spec.nics, nics, position);
-            candidates.retain(|at| Some(*at) == aligned);
-        }
-
-        let Some(at) = candidates.pop() else {
+        if old.spec.nics.starts_with(&nics[..=position]) && candidates.contains(&position) {
+            new[position].mac = Some(macs[position]);
+        } else {
             let message = "could be one of several NICs on its network; give it the MAC address or the IP address of \
                            the one that stays";
-            let violation = Violation::new(format!("spec.nics[{position}]"), message);
-            return Rejected::check_violations(vec![violation]).map(|()| new);
-        };
-        new[position].mac = Some(macs[at]);
+            violations.push(Violation::new(format!("spec.nics[{position}]"), message));
+        }
     }
+
+    Rejected::check_violations(violations)?;
     Ok(new)
 }
 
@@ -162,24 +159,6 @@ fn unclaimed(old: &Vm, new: &[Nic], network: &Network) -> Vec<usize> {
     nics.filter(|(_, (nic, mac))| nic.network == *network && is_unclaimed(*mac))
         .map(|(at, _)| at)
         .collect()
-}
-
-/// Returns the old position of a NIC if the list is unchanged up to it, or if removals can have led to the new list in
-/// only one way.
-fn aligned(old: &[Nic], new: &[Nic], position: usize) -> Option<usize> {
-    if old.starts_with(&new[..=position]) {
-        return Some(position);
-    }
-
-    let mut forwards = 0..old.len();
-    let mut backwards = 0..old.len();
-    let first: Option<Vec<_>> =
-        new.iter().map(|nic| forwards.find(|at| old[*at] == *nic)).collect();
-    let last: Option<Vec<_>> =
-        new.iter().rev().map(|nic| backwards.rfind(|at| old[*at] == *nic)).collect();
-
-    let first = first?[position];
-    (first == last?[new.len() - 1 - position]).then_some(first)
 }
 
 /// Allocates addresses for a VM that is undeleted with these NICs. It keeps those that no other VM has asked for since.
