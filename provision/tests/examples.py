@@ -78,7 +78,7 @@ VMS = {
         "name": "pinned",
         "host": ("host-0001", None),
         "root_disk_mib": 16,
-        "user_data_bytes_wo": "H4sI/w==",
+        "user_data_bytes_wo": "H4sIAAAAAAAAA1NW1E/KzNMvzuACAB2d+wQKAAAA",
     },
     "vm.moved": {
         **SMALL,
