@@ -32,8 +32,6 @@ pub(crate) struct Source {
     /// A path or URL.
     pub(crate) from: String,
 
-    /// Whether to convert a raw disk to qcow2 if possible, so that its zeros are not uploaded.
-    pub(crate) shrink: bool,
     /// Whether it is a disk that need not boot, so that any bytes are a raw disk.
     pub(crate) is_data: bool,
 }
@@ -53,7 +51,7 @@ pub(crate) fn is_url(from: &str) -> bool {
 impl Source {
     /// Returns a source that is converted only if nodes do not accept its format.
     pub(crate) const fn new(part: Option<FileKind>, from: String) -> Source {
-        Source { part, from, shrink: false, is_data: false }
+        Source { part, from, is_data: false }
     }
 
     fn format_of(&self, head: &[u8]) -> Result<FileKind, String> {

@@ -56,18 +56,27 @@ pub(crate) fn to_qcow2(
         // Without qemu-img, upload it unchanged: it is a raw disk with a harmless footer.
         Some(Format::FixedVhd) if !qemu_img::is_installed() => return Ok(None),
         Some(format) => format,
-        None if source.shrink
-            && source.format_of(&head) == Ok(FileKind::Raw)
-            && qemu_img::is_installed() =>
-        {
-            Format::Raw
-        }
         None if Content::of(&head) == Content::Qcow2 => {
             return check_qcow2(from, &file).map(|()| None);
         }
         None => return Ok(None),
     };
     qemu_img::convert(from, &file, format, check_cancelled).map(Some)
+}
+
+/// Converts a raw disk to qcow2, so that its zeros are not uploaded; `None` without `qemu-img`. The format is not
+/// detected, since a guest can write any header into its disk.
+pub(crate) fn shrink(
+    name: &str,
+    raw: &Path,
+    check_cancelled: &dyn Fn() -> io::Result<()>,
+) -> Result<Option<NamedTempFile>> {
+    if !qemu_img::is_installed() {
+        return Ok(None);
+    }
+
+    let file = Extent::whole(raw).with_context(|| format!("cannot read {name}"))?;
+    qemu_img::convert(name, &file, Format::Raw, check_cancelled).map(Some)
 }
 
 /// Checks the tables of a qcow2 disk that is uploaded as it is.

@@ -11,8 +11,8 @@ fn qemu_img(arguments: &[&str]) {
     assert!(output.status.success(), "{arguments:?}: {output:?}");
 }
 
-fn source(path: &Path, shrink: bool) -> Source {
-    Source { shrink, ..Source::new(None, path.display().to_string()) }
+fn source(path: &Path) -> Source {
+    Source::new(None, path.display().to_string())
 }
 
 #[test]
@@ -21,7 +21,7 @@ fn conversion_to_qcow2_keeps_the_content() {
     let path = |name: &str| folder.path().join(name);
     if !qemu_img::is_installed() {
         fs::write(path("disk"), b"vhdxfile").unwrap();
-        let error = to_qcow2(&source(&path("disk"), false), &path("disk"), &|| Ok(())).unwrap_err();
+        let error = to_qcow2(&source(&path("disk")), &path("disk"), &|| Ok(())).unwrap_err();
         assert!(error.to_string().contains("qemu-utils"), "{error}");
         return;
     }
@@ -38,9 +38,14 @@ fn conversion_to_qcow2_keeps_the_content() {
         ("vdi", "static=off"),
         ("vmdk", "subformat=streamOptimized"),
     ];
-    let check = |name: &str, shrink: bool| {
+    let check = |name: &str| {
         let path = path(name);
-        let converted = to_qcow2(&source(&path, shrink), &path, &|| Ok(())).unwrap().unwrap();
+        let converted = if name == "raw" {
+            shrink(name, &path, &|| Ok(()))
+        } else {
+            to_qcow2(&source(&path), &path, &|| Ok(()))
+        };
+        let converted = converted.unwrap().unwrap();
         assert_eq!(Content::of(&fs::read(converted.path()).unwrap()), Content::Qcow2, "{name}");
         let back = folder.path().join("back").display().to_string();
         let converted = converted.path().display().to_string();
@@ -50,7 +55,7 @@ fn conversion_to_qcow2_keeps_the_content() {
     for (format, options) in formats {
         let to = path("disk").display().to_string();
         qemu_img(&["convert", "-f", "raw", "-O", format, "-o", options, &raw, &to]);
-        check("disk", false);
+        check("disk");
     }
     // The last format is the one in .ova files.
     let vmdk = fs::read(path("disk")).unwrap();
@@ -64,12 +69,12 @@ fn conversion_to_qcow2_keeps_the_content() {
             archive.append_data(&mut header, name, data).unwrap();
         }
         archive.finish().unwrap();
-        check("ova", false);
+        check("ova");
     }
-    check("raw", true);
-    let unchanged = to_qcow2(&source(&path("raw"), false), &path("raw"), &|| Ok(())).unwrap();
+    check("raw");
+    let unchanged = to_qcow2(&source(&path("raw")), &path("raw"), &|| Ok(())).unwrap();
     assert!(unchanged.is_none());
     let cancelled =
-        to_qcow2(&source(&path("disk"), false), &path("disk"), &|| Err(io::Error::other("enough")));
+        to_qcow2(&source(&path("disk")), &path("disk"), &|| Err(io::Error::other("enough")));
     assert!(cancelled.is_err());
 }

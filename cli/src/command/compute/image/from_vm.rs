@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 use client::v1::{self, images_client::ImagesClient};
-use domain::image::VM_ORIGIN;
+use domain::image::{FileKind, VM_ORIGIN};
 use provision::Connection;
 use tempfile::NamedTempFile;
 
@@ -15,7 +15,7 @@ use crate::{
     },
     exit::Exit,
     progress::TransferBar,
-    source::Source,
+    source::{self, Source, foreign},
 };
 
 /// Creates the image in the VM's project, since the disk may have that project's data.
@@ -70,7 +70,12 @@ pub(super) async fn create(
         return upload_and_create(session, request, &[]).await;
     }
 
-    let source = Source { shrink: true, ..Source::new(None, raw.path().display().to_string()) };
+    let (kind, disk) = source::run_blocking(move |alive| {
+        let qcow2 = foreign::shrink(&origin, raw.path(), &|| source::check_cancelled(alive))?;
+        Ok(qcow2.map_or((FileKind::Raw, raw), |qcow2| (FileKind::Qcow2, qcow2)))
+    })
+    .await?;
+    let source = Source::new(Some(kind), disk.path().display().to_string());
     upload_and_create(session, request, &[source.fetch(None).await?]).await
 }
 
