@@ -335,6 +335,16 @@ impl Cloud for Azure {
         self.session.send(&Call::change("stop-machine", Method::POST, path)).await.map(drop)
     }
 
+    fn bills_after_shutdown(&self) -> bool {
+        true
+    }
+
+    async fn end_billing(&self, id: &str) -> Result<(), DriverError> {
+        let path = format!("{id}?api-version={COMPUTE_API}&$expand=instanceView");
+        let found: Resource<Vm> = self.session.get("get-machine", path).await?;
+        if found.is_billed_while_off() { self.stop(id, true).await } else { Ok(()) }
+    }
+
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         let path = format!("{id}/restart?api-version={COMPUTE_API}");
         self.session.send(&Call::change("restart-machine", Method::POST, path)).await.map(drop)

@@ -136,6 +136,16 @@ pub trait Cloud: Send + Sync + 'static {
     /// Stops a machine and keeps its disks: asks the guest to shut down, or with `force` cuts its power.
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError>;
 
+    /// Whether a machine whose guest has shut itself down is billed until [`Cloud::end_billing`].
+    fn bills_after_shutdown(&self) -> bool {
+        false
+    }
+
+    /// Ends the billing of such a machine. It leaves any other alone.
+    async fn end_billing(&self, _id: &str) -> Result<(), DriverError> {
+        Ok(())
+    }
+
     /// Restarts a machine in place, even if its guest hangs.
     async fn reboot(&self, id: &str) -> Result<(), DriverError>;
 

@@ -127,6 +127,13 @@ impl Resource<Vm> {
         has_failed && vm.status_with_prefix("PowerState/").is_none() && self.key().is_some()
     }
 
+    /// Whether it is powered off, and still allocated. A spot machine does not count: deallocated, it would look preempted.
+    pub(super) fn is_billed_while_off(&self) -> bool {
+        let vm = &self.properties;
+        let power = vm.status_with_prefix("PowerState/").map(|(power, _)| power);
+        vm.state() == State::Stopped && power == Some("stopped") && vm.priority != "Spot"
+    }
+
     pub(super) fn machine(self, addresses: Vec<IpAddr>) -> Machine {
         let state = self.properties.state();
         // A machine that found no capacity may be deallocated.
@@ -201,6 +208,25 @@ mod tests {
         }))
         .unwrap();
         vm.machine(Vec::new())
+    }
+
+    #[test]
+    fn only_an_ordinary_machine_that_is_still_allocated_is_billed_while_off() {
+        for (priority, power, is_billed) in [
+            ("Regular", "stopped", true),
+            ("Regular", "deallocated", false),
+            ("Regular", "running", false),
+            ("Regular", "starting", false),
+            ("Spot", "stopped", false),
+        ] {
+            let view = json!({"statuses": [{"code": format!("PowerState/{power}")}]});
+            let properties = json!({"priority": priority, "provisioningState": "Succeeded", "instanceView": view});
+            let found =
+                json!({"id": "/m", "name": "m", "location": "eu", "properties": properties});
+
+            let found: Resource<Vm> = serde_json::from_value(found).unwrap();
+            assert_eq!(found.is_billed_while_off(), is_billed, "{priority} {power}");
+        }
     }
 
     #[test]

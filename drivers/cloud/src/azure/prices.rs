@@ -22,7 +22,7 @@ pub(super) const fn tariff(has_public_addresses: bool) -> Tariff {
         egress_micros_per_gib: 87_000,
         // Images have 30 GiB, and Azure bills the next size of disk.
         image_disk_mib: 32 << 10,
-        stopped: StoppedBilling::FreeAfterStop,
+        stopped: StoppedBilling::Free,
         keeps_price: false,
     }
 }

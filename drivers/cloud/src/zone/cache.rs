@@ -85,6 +85,8 @@ pub(super) struct GuestState {
     pub(super) stop_request: Option<(EndReason, Instant)>,
     /// Why the cloud stopped its machine, if this driver did not request the stop.
     pub(super) stop_reason: Option<String>,
+    /// Whether [`Cloud::end_billing`](crate::Cloud::end_billing) has succeeded since it last ran.
+    pub(super) is_billing_ended: bool,
     /// Why the cloud refused a resize, so that the guest was started on its old machine type.
     pub(super) resize_refusal: Option<String>,
     /// Failed attempts to resize its machine since its last start: how many, and the last error.
@@ -127,6 +129,7 @@ impl GuestState {
         if is_running && !self.is_running {
             self.starts += 1;
             self.stop_request = None;
+            self.is_billing_ended = false;
         }
         self.is_running = is_running;
         // Most clouds do not report why a guest stopped, so assume the last stop request, or else a clean shutdown.

@@ -207,10 +207,28 @@ impl ZoneDriver {
 
     pub(super) async fn seen(&self, vm: VmId) -> Result<Observation, DriverError> {
         match self.lookup(vm).await? {
-            Lookup::Found(machine) => self.observation(vm, Some(&machine)),
+            Lookup::Found(machine) => self.observe_machine(vm, &machine).await,
             Lookup::Unconfirmed => Err(unconfirmed_error(vm)),
             Lookup::Absent(_) => self.observation(vm, None),
         }
+    }
+
+    /// Reports a guest's own shutdown only once its machine is no longer billed, so that no start races with that call.
+    async fn observe_machine(
+        &self,
+        vm: VmId,
+        machine: &Machine,
+    ) -> Result<Observation, DriverError> {
+        let is_due = machine.state == State::Stopped
+            && self.cache.with_entry(vm, |entry| {
+                entry.guest.stop_request.is_none() && !entry.guest.is_billing_ended
+            });
+
+        if is_due && self.cloud().bills_after_shutdown() {
+            self.await_change(self.begin_change()?, self.cloud().end_billing(&machine.id)).await?;
+            self.cache.with_entry(vm, |entry| entry.guest.is_billing_ended = true);
+        }
+        self.observation(vm, Some(machine))
     }
 
     fn observation(
@@ -267,7 +285,7 @@ impl ZoneDriver {
                 |machine: &&Machine| Some(&machine.id) == id.as_ref() && !machine.is_gone();
             let found = self.alive_for_vm(&listing, vm).find(is_own);
             let seen = match found {
-                Some(machine) => self.observation(vm, Some(machine)),
+                Some(machine) => self.observe_machine(vm, machine).await,
                 None => self.seen(vm).await,
             };
             match seen {
