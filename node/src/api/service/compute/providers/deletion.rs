@@ -34,6 +34,15 @@ impl Api {
 
         let remaining = self.remaining_machines(state, row).await;
         state.ensure_released(row).map_err(errors::rejected)?;
+        if remaining.is_none() && !row.is_on_hold(state) && has_billed(state, row) {
+            let message = format!(
+                "provider {} does not respond, so machines of this cluster may be left there, and cost money; try again, \
+                 or check its console and add --abandon",
+                row.name
+            );
+            return Err(errors::rejected(Rejected::new(Reason::ProviderInUse, message)));
+        }
+
         let Some(remaining) = remaining.filter(|remaining| *remaining > 0) else {
             return Ok(false);
         };
@@ -53,4 +62,10 @@ impl Api {
         }
         self.count_machines(state, row, &proto::convert::provider::regions(state, row.id)).await
     }
+}
+
+/// Whether the cluster has ever paid for a machine of the provider. One with wrong credentials has not.
+fn has_billed(state: &State, row: &Provider) -> bool {
+    let source = domain::cost::Source::Provider(row.name.clone());
+    state.bills.keys().any(|key| key.account.source == source)
 }
