@@ -1,7 +1,7 @@
 //! The number of VMs that a group needs, and the reasons.
 //!
 //! ```text
-//!  each node's Measurement ─► Tracker, on the leader ─► Demand ─┬─► with_schedule ─► State::next_step
+//!  each node's Measurement ─► Tracker, on the leader ─► Demand ─┬─► with_schedule ─► next_step
 //!                                                               └─► explain, on any node
 //! ```
 //!
@@ -14,12 +14,13 @@ use std::sync::Arc;
 
 use domain::{
     State,
+    id::VmId,
     vm::Vm,
-    vm_group::{Health, Target, VmGroup},
+    vm_group::{Health, Step, Target, VmGroup},
 };
 use serde::{Deserialize, Serialize};
 
-use crate::scaling;
+use crate::{place::host_fits, scaling};
 pub use explain::{Explanation, Reason, Source, explain, explain_with_budget};
 pub use tracker::Tracker;
 
@@ -103,6 +104,20 @@ pub fn needed(group: &VmGroup, load: f32) -> Option<u32> {
 pub fn with_schedule(group: &VmGroup, count: u32, wall_ms: u64) -> u32 {
     let scheduled = group.rules.schedule.as_ref().and_then(|schedule| schedule.count_at(wall_ms));
     count.max(scheduled.unwrap_or(0))
+}
+
+/// Returns a group's next step: that for `needed` VMs, or else the return of a rented member to an own host.
+#[must_use]
+pub fn next_step(state: &State, group: &VmGroup, needed: u32) -> Option<Step> {
+    state.next_step(group, needed).or_else(|| {
+        let member = state.next_to_come_home(group)?;
+
+        // Room is not enough. If placement preferred a cloud, the group would replace its members for ever.
+        let spec = group.template.spec.clone();
+        let fits = host_fits(state, &Vm { id: VmId::max(), spec, ..Vm::clone(member) });
+        let best = fits.first().filter(|fit| fit.refusals.is_empty())?;
+        state.hosts.get(&best.host)?.zone().is_none().then(|| Step::home(group, member.id))
+    })
 }
 
 /// Whether the group's load is the CPU usage of its members.

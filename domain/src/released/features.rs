@@ -227,6 +227,8 @@ features! {
         WaitingIsNotDown,
         /// A changed NIC is recognised by its address, and a change that could mean several is refused.
         NicsMatchedByAddress,
+        /// A group replaces a rented member when an own host has room.
+        MembersComeHome,
     }
 }
 

@@ -13,7 +13,7 @@ use domain::{
 };
 use futures_util::{StreamExt, future::join_all, stream};
 use newtype_uuid::GenericUuid;
-use planner::vm_group::{INTERVAL_S, Tracker, running_count, with_schedule};
+use planner::vm_group::{INTERVAL_S, Tracker, next_step, running_count, with_schedule};
 use raft_store::{ProposeError, Store};
 use uuid::Uuid;
 
@@ -117,7 +117,7 @@ impl VmGroups {
         let steps = groups.filter_map(|group| {
             let needed =
                 with_schedule(group, self.tracker(group)?.demand().count, state.last_wall_ms);
-            Some((group.id, state.next_step(group, needed)?.command(group, new_ids)))
+            Some((group.id, next_step(state, group, needed)?.command(group, new_ids)))
         });
         steps.collect()
     }

@@ -108,6 +108,9 @@ pub struct Scale {
     pub desired: u32,
     /// Ids for new members and their operations. Surplus ones are ignored.
     pub ids: Vec<(VmId, OperationId)>,
+    /// A rented member that the next steps replace. It is ignored unless [`State::next_to_come_home`] agrees.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub comes_home: Option<VmId>,
 }
 
 impl ResourceCommand for VmGroupCommand {

@@ -49,6 +49,9 @@ pub struct Membership {
     pub hourly: bool,
     /// The end of that hour, while it has a rented machine: Unix milliseconds.
     pub paid_until_wall_ms: Option<u64>,
+    /// Whether the group replaces it, because it is rented and an own host had room.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub comes_home: bool,
 }
 
 impl Membership {
@@ -69,6 +72,7 @@ impl Membership {
             kept: false,
             hourly: false,
             paid_until_wall_ms: None,
+            comes_home: false,
         }
     }
 

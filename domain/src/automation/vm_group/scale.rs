@@ -31,6 +31,9 @@ pub(super) fn scale(draft: &mut Draft, request: Scale) -> Result<(), Rejected> {
     let has_kept = draft.state().memberships(group.id).any(|(_, member)| member.kept);
     let keep = step.failed.first().filter(|_| group.fallback.is_some() && !has_kept);
     record_step(draft, &mut group, &step);
+    if let Some(id) = request.comes_home {
+        begin_return(draft, &mut group, id);
+    }
     draft.put(group.clone());
     for id in &step.remove {
         if keep == Some(id) {
@@ -53,6 +56,15 @@ pub(super) fn scale(draft: &mut Draft, request: Scale) -> Result<(), Rejected> {
     budget::assign(draft, &group);
     decide::reply(draft, group.id);
     Ok(())
+}
+
+fn begin_return(draft: &mut Draft, group: &mut VmGroup, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.next_to_come_home(group).filter(|vm| vm.id == id) else { return };
+
+    let message = format!("began to replace rented VM {}, since an own host has room", vm.name);
+    group.record(state, message, false);
+    member::change(draft, id, |member| member.comes_home = true);
 }
 
 /// Updates the group's row: its count, its failures, and the rollback.

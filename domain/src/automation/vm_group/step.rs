@@ -3,19 +3,20 @@
 //! The desired count is a number of slots. The members that match the template fill them, the most useful first, and
 //! new members are created for the rest. Any other member stays only as a stand-in, while a slot has no healthy member.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    Health, Scale, Template, VmGroup, VmGroupCommand, health::Failure, member::Member,
+    GroupStatus, Health, Scale, Template, VmGroup, VmGroupCommand, health::Failure, member::Member,
     template::is_spot,
 };
 use crate::{
-    State,
+    Feature, State,
     envelope::Command,
     id::{OperationId, VmId},
     limit,
     rejected::{Reason, Rejected},
     resting::Automation,
+    vm::Vm,
 };
 
 /// The changes that a group's next [`Scale`] makes.
@@ -29,6 +30,8 @@ pub struct Step {
     pub remove: Vec<VmId>,
     /// Whether the last healthy template returns.
     pub rolls_back: bool,
+    /// The rented member that the next steps replace.
+    pub(super) comes_home: Option<VmId>,
     /// The number of new members that must not be spot machines.
     pub(super) not_spot: usize,
     /// Those in `remove` whose failure counts against the template.
@@ -38,6 +41,12 @@ pub struct Step {
 }
 
 impl Step {
+    /// Returns the step that only begins the replacement of a rented member.
+    #[must_use]
+    pub fn home(group: &VmGroup, member: VmId) -> Step {
+        Step { desired: group.desired, comes_home: Some(member), ..Step::default() }
+    }
+
     /// Builds the command that takes this step.
     pub fn command(
         &self,
@@ -45,7 +54,8 @@ impl Step {
         new_ids: impl FnMut() -> (VmId, OperationId),
     ) -> Command {
         let ids = std::iter::repeat_with(new_ids).take(self.create).collect();
-        let scale = Scale { group: group.id, seen: group.scaled, desired: self.desired, ids };
+        let Step { desired, comes_home, .. } = *self;
+        let scale = Scale { group: group.id, seen: group.scaled, desired, ids, comes_home };
         Command::VmGroup(VmGroupCommand::Scale(scale))
     }
 
@@ -62,6 +72,27 @@ impl State {
         let step = plan(self, group, needed);
         let is_idle = step.desired == group.desired && step.create == 0 && step.remove.is_empty();
         (!is_idle || group.ends_manual_count()).then_some(step)
+    }
+
+    /// Returns the rented member to replace if an own host has room: the dearest one that is not protected. The group
+    /// must be whole and at rest, so they come home one at a time.
+    #[must_use]
+    pub fn next_to_come_home(&self, group: &VmGroup) -> Option<&Arc<Vm>> {
+        let rented = self.memberships(group.id).filter(|(_, member)| !member.protected);
+        let rented =
+            rented.filter_map(|(vm, _)| Some((vm, self.instance_of(vm.id)?.rental.as_ref()?)));
+        let (vm, _) = rented.max_by_key(|(_, rental)| rental.price_micros_per_hour)?;
+
+        let whole = GroupStatus { healthy: group.desired, ..GroupStatus::default() };
+        let is_at_rest = self.group_status(group) == whole
+            && group.failures == 0
+            && self.memberships(group.id).all(|(_, member)| member.protected || !member.comes_home);
+        let may_act = self.has(Feature::MembersComeHome)
+            && !group.paused
+            && !group.on_hold
+            && !self.rests(Automation::VmGroups);
+        (is_at_rest && may_act && self.member_refusal(group, &group.template).is_none())
+            .then_some(vm)
     }
 }
 
@@ -152,8 +183,9 @@ fn fill_slots(
         let is_healthy = state.can_serve(vm, member)
             && !state.is_on_lost_host(vm)
             && state.failure_of(*it).is_none();
-        let matches =
-            member.version == template.version && (!is_spot(&vm.spec) || spot < slots - not_spot);
+        let matches = member.version == template.version
+            && !member.comes_home
+            && (!is_spot(&vm.spec) || spot < slots - not_spot);
         let is_rolled_back = member.version > template.version;
         if member.protected || (filled < slots && (matches || group.paused)) {
             filled += 1;

@@ -46,7 +46,13 @@ pub fn commands() -> Vec<Command> {
         VmGroupCommand::SetPaused { group, paused: true },
         VmGroupCommand::Protect { vm, protected: true },
         VmGroupCommand::Delete { group, keep_vms: true, etag: Some(seen) },
-        VmGroupCommand::Scale(Scale { group, seen, desired: 2, ids: vec![(vm, id(3))] }),
+        VmGroupCommand::Scale(Scale {
+            group,
+            seen,
+            desired: 2,
+            ids: vec![(vm, id(3))],
+            comes_home: Some(vm),
+        }),
         VmGroupCommand::ReportHealth(vec![report]),
     ];
     let schedules = [

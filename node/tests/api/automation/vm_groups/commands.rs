@@ -116,7 +116,7 @@ async fn broken_template_fails_the_wait_until_it_is_dismissed() {
         ("vm-group wait web", 3, "is kept for inspection"),
         ("vm-group update web --max 20", 0, ""),
         ("vm-group get web -o json", 0, "hostname: simulate-unhealthy"),
-        ("credential create looker --access-out looker.json", 0, ""),
+        ("credential create looker --cluster --access-out looker.json", 0, ""),
     ]);
     let rollback = &json(&shell, "vm-group get web --access looker.json")["rollback"];
     assert!(rollback["template"].is_object() && rollback["template"]["userData"].is_null());
@@ -188,5 +188,43 @@ async fn published_port_leads_to_rented_members() {
     ]);
     let why = shell.run("network why 192.0.2.7 web:8080").out;
     assert!(why.contains("is rented at 198.19.") && why.contains("2 of its 2 VMs"), "{why}");
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rented_members_come_home_unless_they_are_protected() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    add_provider(&shell, "cloud-during-an-outage").await;
+    shell.check(&[
+        ("host cordon host-0001", 0, ""),
+        (
+            "vm-group create web --image tiny --memory 64 --min 3 --max 3 --rent 0.05/h --drain 0",
+            0,
+            "",
+        ),
+        ("vm-group wait web", 0, "has 3 healthy VMs"),
+    ]);
+    let protected = shell.ok("vm list -o name").out.lines().next().unwrap().to_owned();
+    shell.ok(&format!("vm-group protect {protected}"));
+
+    shell.ok("host uncordon host-0001");
+    let names = |selector: &str| shell.ok(&format!("vm list -l {selector} -o name")).out;
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(120);
+    while names("host!=host-0001").trim() != protected {
+        assert!(std::time::Instant::now() < deadline, "{}", shell.ok("vm-group get web").out);
+
+        // One at a time, and the new one first.
+        let running = names("phase=running").lines().count();
+        assert!((3..=5).contains(&running), "{running}");
+        tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+    }
+
+    shell.check(&[
+        ("vm-group wait web", 0, "has 3 healthy VMs"),
+        ("vm-group get web", 0, "own host has room"),
+    ]);
+    assert_eq!(names("host=host-0001").lines().count(), 2);
     lab.cluster.stop().await;
 }
