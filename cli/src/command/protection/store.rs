@@ -293,7 +293,7 @@ async fn create(session: &Session, new: NewStore) -> Result<()> {
         name: new.name.clone(),
         existing: new.existing,
         append_only: new.append_only,
-        object_lock: new.object_lock,
+        object_lock: new.object_lock.then_some(true),
         as_of: new.as_of.unwrap_or_default(),
         no_cluster_backups: new.no_cluster_backups,
         max_uploads: new.max_uploads.unwrap_or(0),

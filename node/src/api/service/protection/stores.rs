@@ -138,10 +138,11 @@ impl Stores for Api {
         let as_of_wall_ms =
             convert::read_time("as_of", &message.as_of).map_err(errors::rejected)?;
         let access = access.at(as_of_wall_ms)?;
-        let object_lock = if message.object_lock {
-            Some(access.lock_period(&self.backup_program).await?)
-        } else {
-            None
+        let object_lock = match message.object_lock {
+            Some(true) => Some(access.lock_period(&self.backup_program).await?),
+            // Whoever has given a bucket a retention relies on it, and locks that nobody renews run out.
+            None if as_of_wall_ms.is_none() => access.lock_period(&self.backup_program).await.ok(),
+            Some(false) | None => None,
         };
 
         let (append_only, cluster_backups) = (message.append_only, !message.no_cluster_backups);
