@@ -1,7 +1,8 @@
 //! `vm screen`: forwards a guest's screen to a local port for a VNC viewer, or saves a screenshot.
 
 use std::{
-    net::{Ipv4Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, SocketAddr},
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process::Stdio,
 };
@@ -142,7 +143,12 @@ async fn serve(
         };
         tokio::select! {
             accepted = listener.accept() => {
-                let (tcp, _) = accepted.context("cannot accept connections")?;
+                let (tcp, peer) = accepted.context("cannot accept connections")?;
+                if !is_own_user(peer, listener.local_addr()?) {
+                    eprintln!("A connection of another user was refused.");
+                    continue;
+                }
+
                 has_connected = true;
                 let connection = match first.take() {
                     Some(connection) => Ok(connection),
@@ -170,6 +176,32 @@ async fn serve(
             return Ok(());
         }
     }
+}
+
+/// Whether this process's user has made the connection from `peer`. Every user of the machine can reach a local port, and
+/// a screen may have a root shell.
+fn is_own_user(peer: SocketAddr, listener: SocketAddr) -> bool {
+    // A socket of IPv6 can connect to an address of IPv4.
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(std::fs::read_to_string);
+    let owner = tables.iter().flatten().find_map(|table| owner_in(table, peer, listener));
+
+    let own = std::fs::metadata("/proc/self").map(|process| process.uid());
+    owner.is_some() && owner == own.ok()
+}
+
+/// Finds the user of an established connection in one of the kernel's tables of sockets.
+fn owner_in(table: &str, from: SocketAddr, to: SocketAddr) -> Option<u32> {
+    const ESTABLISHED: &str = "01";
+    let is = |field: &str, address: SocketAddr| {
+        let IpAddr::V4(ip) = address.ip() else { return false };
+        field.ends_with(&format!("{:08X}:{:04X}", u32::from_ne_bytes(ip.octets()), address.port()))
+    };
+
+    table.lines().find_map(|line| {
+        let fields: Vec<_> = line.split_whitespace().collect();
+        let [_, local, remote, state, _, _, _, user, ..] = fields[..] else { return None };
+        (is(local, from) && is(remote, to) && state == ESTABLISHED).then(|| user.parse().ok())?
+    })
 }
 
 /// A connection to a guest's screen.
@@ -242,6 +274,19 @@ mod tests {
         check("/usr/bin/vncviewer", "127.0.0.1::40123");
         check("gvncviewer", "127.0.0.1:34223");
         check("xtigervncviewer", "127.0.0.1::40123");
+    }
+
+    #[test]
+    fn only_connections_of_the_own_user_count() {
+        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let to = listener.local_addr().unwrap();
+        let viewer = std::net::TcpStream::connect(to).unwrap();
+        assert!(is_own_user(viewer.local_addr().unwrap(), to));
+        assert!(!is_own_user((Ipv4Addr::LOCALHOST, 1).into(), to));
+
+        let [from, to] = [40_000, 5_900].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        let table = "0: 0100007F:170C 0100007F:9C40 01 0:0 0:0 0 1000 0\n1: 0100007F:9C40 0100007F:170C 01 0:0 0:0 0 1001 0";
+        assert_eq!(owner_in(table, from, to), Some(1001));
     }
 
     #[test]
