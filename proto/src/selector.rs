@@ -81,14 +81,13 @@ impl Selector {
     /// Refuses a selector that an unset variable may have widened. Changes need this, and lists do not.
     ///
     /// # Errors
-    /// If it has no term, or a term lacks its value. `name:` is the way to select everything.
+    /// If it has no term, or a term lacks its value. `name:""` selects everything.
     pub fn ensure_complete(&self) -> Result<(), InvalidSelector> {
         if self.0.is_empty() {
-            return Err(InvalidSelector("is empty; `name:` selects all".to_owned()));
+            return Err(InvalidSelector(r#"is empty; `name:""` selects all"#.to_owned()));
         }
 
-        let is_all = |term: &Term| term.key == "name" && term.comparison == Comparison::Contains;
-        match self.0.iter().find(|term| term.value.is_none() && !is_all(term)) {
+        match self.0.iter().find(|term| term.value.is_none()) {
             Some(term) => Err(InvalidSelector(format!(
                 "`{term}` has no value; to compare with an empty one, write `{term}\"\"`"
             ))),

@@ -83,6 +83,13 @@ impl Filter {
         problem.map_or(Ok(()), |problem| Err(invalid(source, problem)))
     }
 
+    /// Returns the values that a top-level field must differ from.
+    pub(super) fn excluded<'a>(&'a self, field: &'a str) -> impl Iterator<Item = &'a str> {
+        let excludes =
+            move |term: &&Term| term.comparison == Comparison::Differs && term.path == [field];
+        self.0.iter().filter(excludes).map(|term| term.value.as_str())
+    }
+
     /// Whether every row passes.
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -244,6 +251,11 @@ mod tests {
             ("phase=runing", "did you mean \"running\"?"),
             ("phase!=Running", "did you mean \"running\"?"),
             ("spec.failover=off", "use stay, rebuild, restart"),
+            ("spec.encrypt!=true AND spec.vcpus!=2 AND spec.memory_mib:2", ""),
+            ("spec.deletion_protection!=True", "did you mean \"true\"?"),
+            ("spec.encrypt!=yes", "use true, false"),
+            ("spec.vcpus!=one", "use a whole number"),
+            ("spec.memory_mib!=2G", "without a unit"),
         ] {
             let checked = Filter::parse(filter, "novacron.v1.Vm").unwrap().check_values("filter");
             let message = checked.err().map(|refused| refused.message).unwrap_or_default();

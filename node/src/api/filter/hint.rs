@@ -47,10 +47,19 @@ pub(super) fn for_field(field: &str, message: &str) -> String {
     format!("; the fields are {}", own.join(", "))
 }
 
-/// Describes a value that a field with a list of values never has. An empty value stands for the default.
+/// Describes a value that a field never has. An empty value stands for the default.
 pub(super) fn for_value(field: &str, schema: &Value, value: &str) -> Option<String> {
-    let known: Vec<&str> =
-        schema["x-extensible-enum"].as_array()?.iter().filter_map(Value::as_str).collect();
+    let known: Vec<&str> = match (schema["type"].as_str(), schema["format"].as_str()) {
+        (Some("boolean"), _) => vec!["true", "false"],
+        (Some("integer"), _) | (_, Some("uint64" | "int64")) => {
+            // Values are compared as text, so `01` would never be equal.
+            let is_number = value.parse::<i128>().is_ok_and(|number| number.to_string() == value);
+            return (!value.is_empty() && !is_number).then(|| {
+                format!("{field} is never {value:?}; use a whole number, without a unit")
+            });
+        }
+        _ => schema["x-extensible-enum"].as_array()?.iter().filter_map(Value::as_str).collect(),
+    };
     if value.is_empty() || known.contains(&value) {
         return None;
     }

@@ -31,6 +31,7 @@ async fn slip_in_a_selector_changes_nothing() {
         ("vm delete --now -l labels.tier!='gold'", 2, "double quotes"),
         ("vm delete --now -l labels.tier!==gold", 2, "cannot follow"),
         ("vm delete --now -l labels.tier!=", 2, "has no value"),
+        ("vm delete --now -l name:", 2, "has no value"),
         ("vm delete --now -l env=test,", 2, "is missing"),
         ("vm delete --now --selector=", 2, "is empty"),
         ("vm delete --now a -A", 2, "needs a selector"),
@@ -84,7 +85,7 @@ async fn power_of_many_vms_changes_in_one_request() {
     let calls = || shell.ok("audit list -o csv --columns call").out;
 
     shell.check(&[
-        ("vm stop -A -l name:", 0, "VM shop/c stopped"),
+        ("vm stop -A -l name:\"\"", 0, "VM shop/c stopped"),
         ("vm stop a b", 0, "VM b stopped"),
         ("vm start a b", 0, "VM a started"),
         ("vm list -l phase=running -o name", 0, "a\nb\n"),
@@ -95,7 +96,7 @@ async fn power_of_many_vms_changes_in_one_request() {
 
     // A refusal has its reason, and holds up no other VM.
     shell.check(&[
-        ("vm pause -l name:", 1, "(VM_STATE)"),
+        ("vm pause -l name:\"\"", 1, "(VM_STATE)"),
         ("vm list -l phase=paused -o name", 0, "a\nb\n"),
         ("vm stop a typo --force", 4, "VM a stopped"),
         (
@@ -103,7 +104,7 @@ async fn power_of_many_vms_changes_in_one_request() {
             0,
             "",
         ),
-        ("vm stop -l name: --force --access help.json", 0, "VM b stopped"),
+        ("vm stop -l name:\"\" --force --access help.json", 0, "VM b stopped"),
     ]);
     lab.cluster.stop().await;
 }

@@ -75,8 +75,10 @@ fn select_vms<'a>(
         text => Filter::parse_for_change(text, MESSAGE)?,
     };
     if filter.is_empty() && terms.is_empty() {
-        return Err(invalid("filter", "is empty; `name:` selects all VMs"));
+        return Err(invalid("filter", r#"is empty; `name:""` selects all VMs"#));
     }
+    ensure_exclusions_exist(view, &filter)?;
+
     let matching = view.projects_of(&message.project)?.into_iter();
     let matching = matching.flat_map(|project| view.vms_from(project, None));
     let matching = matching.filter(|vm| view.matches_terms(vm, &terms));
@@ -87,4 +89,21 @@ fn select_vms<'a>(
         1..=BATCH_MAX => Ok(vms),
         _ => Err(invalid("filter", format!("matches more than {BATCH_MAX} VMs; narrow it"))),
     }
+}
+
+/// Refuses a misspelt host or project after `!=`, which would spare no VM.
+fn ensure_exclusions_exist(view: &CallerView, filter: &Filter) -> Result<(), Rejected> {
+    // Other callers must not learn which names exist.
+    let Ok(state) = view.full_state() else { return Ok(()) };
+
+    let is_host = |name: &str| state.hosts.values().any(|host| host.name.as_str() == name);
+    if let Some(name) = filter.excluded("host").find(|name| !name.is_empty() && !is_host(name)) {
+        return Err(invalid("filter", format!("there is no host {name:?}")));
+    }
+
+    let is_project = |name: &str| state.projects.keys().any(|project| project.as_str() == name);
+    if let Some(name) = filter.excluded("project").find(|name| !is_project(name)) {
+        return Err(invalid("filter", format!("there is no project {name:?}")));
+    }
+    Ok(())
 }
