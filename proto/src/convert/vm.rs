@@ -7,7 +7,9 @@ mod read;
 mod remote;
 
 pub use cloud::{read_cloud_image, read_cloud_options, read_cloud_rent, read_keeps_nic};
-pub use hardware::{EMPTY_DRIVE, has_one_socket, keep_hardware, read_os};
+pub use hardware::{
+    EMPTY_DRIVE, apply_defaults, failover_obstacle, has_one_socket, keep_hardware, read_os,
+};
 pub use rate_limits::{disk_limits, read_disk_limits};
 pub use read::{read_network, read_rebuild, read_spec};
 pub use remote::read_destination;

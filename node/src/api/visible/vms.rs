@@ -162,6 +162,14 @@ impl CallerView {
         convert::vm::read_spec(self.state(), spec)
     }
 
+    /// Gives the spec of a new VM, or a new group's template, the defaults that it leaves open.
+    pub(in crate::api) fn apply_defaults(&self, project: &Name, spec: Option<&mut v1::VmSpec>) {
+        if let Some(spec) = spec {
+            let defaults = convert::vm::defaults(&self.state().vm_defaults(project));
+            convert::vm::apply_defaults(spec, &defaults);
+        }
+    }
+
     /// Replaces the id of an image or a host with its name, if the caller sees that object. An image keeps its id if
     /// another one has the same name, since the name could lead to either.
     pub(super) fn replace_ids(&self, spec: &mut v1::VmSpec) {

@@ -2,7 +2,7 @@
 
 use domain::{
     rejected::Rejected,
-    vm::{HardwareVersion, Os, VmSpec},
+    vm::{CPU_BASELINE, Failover, HardwareVersion, Os, VmSpec},
 };
 
 use crate::{
@@ -12,6 +12,40 @@ use crate::{
 
 /// Stands for an empty CD drive in a spec.
 pub const EMPTY_DRIVE: &str = "none";
+
+/// Gives a new VM the hardware version, the CPU and the failover that its spec leaves open.
+pub fn apply_defaults(spec: &mut v1::VmSpec, defaults: &v1::VmDefaults) {
+    if spec.hardware_version == 0 {
+        spec.hardware_version = defaults.hardware_version;
+    }
+    if spec.cpu.is_empty() {
+        spec.cpu.clone_from(&defaults.cpu);
+    }
+    if spec.failover.is_empty() && failover_obstacle(spec).is_none() {
+        spec.failover.clone_from(&defaults.failover_in_pool);
+    }
+}
+
+/// Returns why a VM cannot restart on another host with its disks.
+#[must_use]
+pub fn failover_obstacle(spec: &v1::VmSpec) -> Option<&'static str> {
+    let obstacles = [
+        (!spec.host.is_empty(), "--host pins it to one host"),
+        (
+            spec.rent.is_some(),
+            "a rented machine has its own disks; --failover rebuild starts it with new ones",
+        ),
+        (
+            spec.pool.is_empty(),
+            "its disks are on its host; put them in a pool with --pool, or accept new ones with --failover rebuild",
+        ),
+        (
+            spec.tpm && spec.hardware_version < 2,
+            "with hardware version 1, the keys of its TPM are on its host",
+        ),
+    ];
+    obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
+}
 
 /// Completes a spec without disk limits, a start delay or a hardware version from the one that it replaces or
 /// copies.
@@ -27,6 +61,18 @@ pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
     let texts = [&spec.machine_type, &spec.os, &spec.time_zone, &spec.unattend];
     let has_none =
         texts.iter().all(|it| it.is_empty()) && spec.cdroms.is_empty() && spec.devices.is_empty();
+
+    // A program that sends its first spec again must not undo the defaults.
+    if spec.cpu.is_empty() && old.cpu == CPU_BASELINE {
+        spec.cpu.clone_from(&old.cpu);
+    }
+    if spec.failover.is_empty()
+        && old.failover == Failover::Restart
+        && failover_obstacle(spec).is_none()
+    {
+        old.failover.as_str().clone_into(&mut spec.failover);
+    }
+
     let old = super::spec(old);
     spec.hardware_version = old.hardware_version;
     if has_none {

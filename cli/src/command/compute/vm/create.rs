@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
 use domain::vm::EMPTY_IMAGE;
+use proto::convert::vm::{apply_defaults, failover_obstacle};
 
 use super::{Project, clone, identity, placement};
 use crate::{
@@ -152,19 +153,11 @@ pub(crate) async fn spec_with_image(
     flags: SpecFlags,
     image: &str,
 ) -> Result<v1::VmSpec> {
-    let v1::VmDefaults {
-        vcpus,
-        memory_mib,
-        nics,
-        failover_in_pool,
-        hardware_version,
-        cpu,
-        windows,
-    } = defaults(session, project).await?;
-    let wants_restart = failover_in_pool == "restart" && !flags.sets_failover();
+    let defaults = defaults(session, project).await?;
+    let v1::VmDefaults { vcpus, memory_mib, nics, hardware_version, windows, .. } =
+        defaults.clone();
     let image = image.to_owned();
-    let mut spec =
-        v1::VmSpec { vcpus, memory_mib, nics, image, hardware_version, cpu, ..Default::default() };
+    let mut spec = v1::VmSpec { vcpus, memory_mib, nics, image, ..Default::default() };
     flags.clone().apply_to(&mut spec)?;
     if spec.image.is_empty() {
         let problem = match (spec.cdroms.is_empty(), spec.root_disk_mib) {
@@ -186,11 +179,12 @@ pub(crate) async fn spec_with_image(
             windows.unwrap_or_else(proto::convert::vm::windows_defaults),
         );
     }
-    if wants_restart {
-        match failover_obstacle(&spec) {
-            None => spec.failover = failover_in_pool,
-            Some(reason) => session.hint(&format!("the VM does not fail over: {reason}")),
-        }
+
+    // The cluster does the same, but the command's hints and checks need the result.
+    apply_defaults(&mut spec, &defaults);
+    let wants_restart = defaults.failover_in_pool == "restart" && !flags.sets_failover();
+    if let Some(reason) = failover_obstacle(&spec).filter(|_| wants_restart) {
+        session.hint(&format!("the VM does not fail over: {reason}"));
     }
     Ok(spec)
 }
@@ -206,24 +200,4 @@ async fn has_windows(session: &Session, project: &str, spec: &v1::VmSpec) -> boo
 pub(super) async fn defaults(session: &Session, project: &str) -> Result<v1::VmDefaults> {
     let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
     Ok(call!(session, VmsClient, get_vm_defaults, request).await?)
-}
-
-/// Returns why a VM cannot restart on another host with its disks.
-fn failover_obstacle(spec: &v1::VmSpec) -> Option<&'static str> {
-    let obstacles = [
-        (!spec.host.is_empty(), "--host pins it to one host"),
-        (
-            spec.rent.is_some(),
-            "a rented machine has its own disks; --failover rebuild starts it with new ones",
-        ),
-        (
-            spec.pool.is_empty(),
-            "its disks are on its host; put them in a pool with --pool, or accept new ones with --failover rebuild",
-        ),
-        (
-            spec.tpm && spec.hardware_version < 2,
-            "with hardware version 1, the keys of its TPM are on its host",
-        ),
-    ];
-    obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
 }

@@ -1,4 +1,4 @@
-//! The values that the command line and the dashboard propose for a new VM. API calls and manifests do not get them.
+//! The defaults of a new VM.
 
 use crate::{
     State,

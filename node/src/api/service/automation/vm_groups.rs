@@ -188,7 +188,10 @@ fn create_command(
     spec: Option<&v1::VmGroupSpec>,
 ) -> Result<Command, Rejected> {
     let (project, name) = view.new_key(project, name)?;
-    let (template, rules) = view.read_group_spec(spec, None)?;
+    let mut spec = spec.cloned();
+    view.apply_defaults(&project, spec.as_mut().and_then(|spec| spec.template.as_mut()));
+
+    let (template, rules) = view.read_group_spec(spec.as_ref(), None)?;
     let (group, template, rules) = (new_id(), template.into(), rules.into());
     Ok(Command::VmGroup(VmGroupCommand::Create { group, project, name, template, rules }))
 }

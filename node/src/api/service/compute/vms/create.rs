@@ -2,6 +2,7 @@
 
 use domain::{
     id::{OperationId, VmId},
+    name::Name,
     rejected::Rejected,
     remote::{NewImport, RemoteCommand},
     vm::{Import, VmCommand, VmSpec},
@@ -66,11 +67,15 @@ pub(super) fn create_command(
         return Ok(VmCommand::Import(Box::new(import)));
     }
     let Some(from) = &message.from else {
-        let (name, spec) =
-            view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
-
         // A plan takes this for an update if the VM exists.
-        cloud_init::check(&spec, view.vm_named(&project, &name).map(|old| &*old.spec))?;
+        let old = Name::new(&message.name).ok().and_then(|name| view.vm_named(&project, &name));
+        let mut spec = message.spec.clone();
+        if old.is_none() {
+            view.apply_defaults(&project, spec.as_mut());
+        }
+
+        let (name, spec) = view.read_name_and_spec(&project, &message.name, spec)?;
+        cloud_init::check(&spec, old.map(|old| &*old.spec))?;
         return Ok(VmCommand::Create { vm, project, name, spec: spec.into(), start, operation });
     };
     let source = view.vm(&message.project, &from.vm)?;
