@@ -1,4 +1,5 @@
-//! Asks for confirmation before data is deleted, or an unlikely price is set. Scripts are never asked.
+//! Asks for confirmation before data is deleted, or an unlikely price is set. Scripts are never asked: the cluster refuses
+//! what they must accept.
 
 use std::io::{IsTerminal, Write};
 
@@ -9,7 +10,7 @@ use tokio::sync::oneshot;
 /// The option of every command that asks. It shows the global `--yes` in that command's help, and has the same value.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Confirm {
-    /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
+    /// Do not ask for confirmation, and accept every loss.
     #[arg(short, long)]
     pub(crate) yes: bool,
 }

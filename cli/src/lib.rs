@@ -62,7 +62,7 @@ pub use text::read_text;
 pub use usage::parse;
 pub use when::moment;
 
-pub(crate) use rpc::{all_pages, call, change};
+pub(crate) use rpc::{all_pages, call, change, existing};
 
 use std::{collections::BTreeSet, sync::OnceLock, time::Duration};
 
@@ -70,6 +70,7 @@ use anyhow::Result;
 use clap::Args;
 use client::Client;
 use parking_lot::{Mutex, MutexGuard};
+use proto::convert::WHOLE_CLUSTER;
 use serde_json::Value;
 
 use confirm::Confirm;
@@ -98,9 +99,19 @@ pub struct GlobalOptions {
     /// Do not wait for the operation; print its id.
     #[arg(long = "async", global = true)]
     no_wait: bool,
-    /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
+    /// Do not ask for confirmation, and accept every loss.
     #[arg(short, long, global = true)]
     yes: bool,
+    /// Accept these losses, such as firewall or backups. A change with a loss that cannot be undone is otherwise refused,
+    /// unless you confirm it on a terminal.
+    #[arg(
+        long,
+        global = true,
+        env = "NOVACRON_ACCEPT_LOSSES",
+        value_name = "LOSS,…",
+        value_delimiter = ','
+    )]
+    accept_loss: Vec<String>,
     #[command(flatten)]
     everywhere: everywhere::Everywhere,
 }
@@ -213,6 +224,8 @@ impl Session {
     async fn connect(common: GlobalOptions, timeout: Duration) -> Result<Session> {
         let own_project = common.access.read()?.project;
         let client = common.access.connect(timeout).await?;
+        client.accept_losses(common.accept_loss.into_iter().filter(|loss| !loss.is_empty()));
+        client.accept_losses(common.yes.then(|| client::ALL_LOSSES.to_owned()));
 
         // With JSON, programs parse standard error too.
         let on_wait: fn() = match common.output.is_structured() {
@@ -245,7 +258,16 @@ impl Session {
         let (stale, no_wait, yes, everywhere) =
             (false, false, self.confirm.yes, Default::default());
         Session::connect(
-            GlobalOptions { output, access, timeout, stale, no_wait, yes, everywhere },
+            GlobalOptions {
+                output,
+                access,
+                timeout,
+                stale,
+                no_wait,
+                yes,
+                accept_loss: Vec::new(),
+                everywhere,
+            },
             self.timeout,
         )
         .await
@@ -254,6 +276,32 @@ impl Session {
     /// Returns the default project.
     fn project(&self) -> &str {
         self.own_project.as_deref().unwrap_or("default")
+    }
+
+    /// Returns the project of a new object that may also belong to the whole cluster. Empty if none is chosen.
+    fn project_of_new() -> String {
+        std::env::var("NOVACRON_PROJECT").unwrap_or_default()
+    }
+
+    /// Refuses a change of a policy, rule or silence of another project than the chosen one. All projects share their
+    /// names, so two scripts may use the same.
+    async fn ensure_in_chosen_project(&self, kind: &str, name: &str) -> Result<()> {
+        let chosen = Session::project_of_new();
+        let is_chosen = !["", WHOLE_CLUSTER].contains(&chosen.as_str());
+        let Some(kind) = provision::Kind::named(kind).filter(|_| is_chosen) else { return Ok(()) };
+
+        let key = provision::Values::from_iter([("name".to_owned(), name.into())]);
+        let Some(object) = Box::pin(self.cluster().read(kind, &key)).await? else { return Ok(()) };
+        let owner = provision::text(&object, "project");
+        if ["", WHOLE_CLUSTER].contains(&owner) || owner.eq_ignore_ascii_case(&chosen) {
+            return Ok(());
+        }
+
+        let problem = format!(
+            "{} {name} belongs to project {owner}, not to {chosen}; use another name, or set NOVACRON_PROJECT={owner}",
+            kind.name.replace('-', " ")
+        );
+        Err(Exit::Usage(problem).into())
     }
 
     /// Returns the freshness that `--stale` asks for.

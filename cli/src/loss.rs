@@ -2,7 +2,8 @@
 //! first.
 
 use anyhow::Result;
-use client::v1;
+use client::{Code, v1};
+use domain::rejected::Reason;
 
 use crate::{Session, confirm::Question, output::plain};
 
@@ -26,15 +27,7 @@ impl Session {
 
     /// Prints the warnings that have not been printed yet.
     pub(crate) fn print_warnings(&self, warnings: &[v1::Warning]) {
-        // Commands for objects of the whole cluster ignore the variable, which surprises only those who have set it.
-        let project =
-            self.chosen_project.get().cloned().or_else(|| std::env::var("NOVACRON_PROJECT").ok());
-        let is_in_project =
-            project.is_some_and(|project| !["", "default"].contains(&project.as_str()));
-
-        let shown =
-            warnings.iter().filter(|warning| is_in_project || warning.what != "cluster_wide");
-        let lines = shown.map(|warning| (&warning.project, &warning.message));
+        let lines = warnings.iter().map(|warning| (&warning.project, &warning.message));
         self.warn_once(lines.collect(), 0, "warnings");
     }
 
@@ -106,6 +99,31 @@ impl Session {
             Question::IfLosses | Question::Continue => self.confirm.ask_to_continue().await?,
             Question::Ask(text) => self.confirm.ask(text).await?,
         }
+        self.accept_confirmed(&dry_run.losses);
         Ok(dry_run.fingerprint)
+    }
+
+    /// Accepts the losses that the user has confirmed on a terminal, for a command that makes several changes.
+    pub(crate) fn accept_confirmed(&self, losses: &[v1::Loss]) {
+        let confirmed =
+            losses.iter().filter(|loss| loss.needs_acceptance && self.confirm.is_interactive());
+        self.client.accept_losses(confirmed.map(|loss| loss.what.clone()));
+    }
+
+    /// Fails before the first of several changes if the cluster would refuse one of them for a loss.
+    pub(crate) fn ensure_accepted(&self, losses: &[v1::Loss]) -> Result<()> {
+        let open: Vec<_> = losses.iter().filter(|loss| self.client.is_refused_for(loss)).collect();
+        if open.is_empty() {
+            return Ok(());
+        }
+
+        let losses = open.iter().map(|loss| (loss.what.as_str(), loss.message.as_str()));
+        let message = proto::convert::unaccepted_losses(losses);
+        Err(client::Error::refused(
+            Code::FailedPrecondition,
+            Reason::LossNotAccepted.code(),
+            message,
+        )
+        .into())
     }
 }

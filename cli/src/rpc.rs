@@ -40,6 +40,14 @@ macro_rules! call {
 }
 pub(crate) use call;
 
+/// Returns what a `Get…` call has found; `None` if the object does not exist.
+pub(crate) fn existing<T>(response: Result<T, client::Error>) -> Result<Option<T>, client::Error> {
+    match response {
+        Err(error) if error.code() == Some(client::Code::NotFound) => Ok(None),
+        response => response.map(Some),
+    }
+}
+
 /// Sends a change with a new mutation, and prints its losses and warnings. On a terminal a dry run finds them first, and
 /// the user is asked at most once: the [`Question`](crate::confirm::Question), or else only if there are losses. The node
 /// then makes the change only if it still has the objects and losses of the dry run.

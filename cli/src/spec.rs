@@ -12,7 +12,9 @@ pub(crate) mod ssh_keys;
 pub(crate) mod user_data;
 
 pub(crate) use crate::unit::parse_mib;
-pub(crate) use labels::{change_labels, change_selector, read_labels, read_selector};
+pub(crate) use labels::{
+    change_labels, change_selector, read_labels, read_selector, replace_selector,
+};
 
 use anyhow::Result;
 use clap::Args;

@@ -3,9 +3,10 @@
 use std::{error::Error as _, ffi::OsString, num::ParseIntError};
 
 use clap::{
-    Command, Error, Parser,
+    Arg, ArgMatches, Command, Error, Parser,
     builder::StyledStr,
     error::{ContextKind, ContextValue, ErrorKind},
+    parser::ValueSource,
 };
 
 use crate::{bare_size, grammar, help};
@@ -28,6 +29,9 @@ const OTHER_VERBS: &[(&str, &[&str], &str)] = &[
     ("host", &["create", "add"], "token create"),
 ];
 
+/// The options without a default whose absence means all.
+const NARROWING: [&str; 3] = ["project", "rule", "of"];
+
 /// Parses the program's arguments. On an error or `--help` it prints the text and exits.
 #[must_use]
 pub fn parse<P: Parser>() -> P {
@@ -40,11 +44,39 @@ pub fn parse<P: Parser>() -> P {
 
     let exit = |error: Error| -> ! { improve(error, P::command(), &arguments).exit() };
     let matches = program.try_get_matches_from_mut(&arguments).unwrap_or_else(|error| exit(error));
+    if let Some(message) = empty_scope(&program, &matches) {
+        program.error(ErrorKind::InvalidValue, message).exit();
+    }
     let parsed =
         P::from_arg_matches(&matches).unwrap_or_else(|error| exit(error.format(&mut program)));
 
     bare_size::print_back(&program, &matches);
     parsed
+}
+
+/// Describes an empty project, or another empty name whose absence means all. An unset variable makes those.
+fn empty_scope(command: &Command, matches: &ArgMatches) -> Option<String> {
+    if let Some((name, matches)) = matches.subcommand() {
+        return empty_scope(command.find_subcommand(name)?, matches);
+    }
+
+    let narrows = |option: &&Arg| {
+        let is_name =
+            option.get_value_names().is_some_and(|names| names == ["NAME"] || names == ["HOST"]);
+        (is_name && option.get_default_values() == [""])
+            || NARROWING.contains(&option.get_id().as_str())
+    };
+    command.get_arguments().filter(narrows).find_map(|option| {
+        let id = option.get_id().as_str();
+        matches.get_raw(id)?.find(|value| value.is_empty())?;
+
+        let source = match matches.value_source(id)? {
+            ValueSource::CommandLine => format!("--{}", option.get_long()?),
+            ValueSource::EnvVariable => option.get_env()?.display().to_string(),
+            ValueSource::DefaultValue | _ => return None,
+        };
+        Some(format!("{source} is empty; give it a value, or leave it out"))
+    })
 }
 
 fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {

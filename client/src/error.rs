@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, error::Error as _};
 
 use tonic::{Code, Status};
-use tonic_types::StatusExt;
+use tonic_types::{ErrorDetails, StatusExt};
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +53,14 @@ fn certificate_remedy(status: &Status) -> Option<&'static str> {
 }
 
 impl Error {
+    /// Builds the refusal that a client knows the cluster would give.
+    #[must_use]
+    pub fn refused(code: Code, reason: &str, message: String) -> Error {
+        let details =
+            ErrorDetails::with_error_info(reason, "novacron", std::collections::HashMap::new());
+        Error::Refused(Box::new(Status::with_error_details(code, message, details)))
+    }
+
     /// Returns what to do if the call failed because a node's certificate is not trusted.
     #[must_use]
     pub fn certificate_remedy(&self) -> Option<&'static str> {

@@ -23,7 +23,7 @@ pub use tonic::Code;
 pub use upload::Upload;
 pub use watch::Watch;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use parking_lot::Mutex;
@@ -62,6 +62,8 @@ pub struct Client {
     bearer: Option<MetadataValue<Ascii>>,
     traceparent: Option<MetadataValue<Ascii>>,
     seen: Arc<Mutex<SeenRevision>>,
+    /// See [`Client::accept_losses`].
+    accepted_losses: Arc<Mutex<BTreeSet<String>>>,
     deadline: Duration,
     /// Whether [`Client::discover`] adds the addresses that the nodes advertise.
     learns_nodes: bool,
@@ -82,6 +84,8 @@ const SEEN_AGE_MAX: Duration = Duration::from_secs(120);
 
 /// The longest time for which a call is repeated because of background work. Its request id must stay valid.
 const BACKGROUND_TIMEOUT_MAX: Duration = Duration::from_secs(300);
+
+pub use proto::ALL_LOSSES;
 
 /// Largest response, bytes. Set it as the decoding limit of methods with large responses.
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
@@ -112,6 +116,7 @@ impl Client {
             bearer: None,
             traceparent: None,
             seen: Arc::default(),
+            accepted_losses: Arc::default(),
             deadline: options.deadline,
             learns_nodes: true,
             background_timeout: Duration::ZERO,
@@ -131,6 +136,7 @@ impl Client {
             bearer: bearer.map_err(|error| invalid_option("the credential", &error))?,
             traceparent: traceparent.map_err(|error| invalid_option("the traceparent", &error))?,
             seen: Arc::default(),
+            accepted_losses: Arc::default(),
             ..self.clone()
         })
     }
@@ -192,7 +198,20 @@ impl Client {
             None => self.fetch_revision().await?,
         };
         let request_id = uuid::Uuid::now_v7().to_string();
-        Ok(Some(v1::Mutation { request_id, since_revision, ..Default::default() }))
+        let accept_losses = self.accepted_losses.lock().iter().cloned().collect();
+        Ok(Some(v1::Mutation { request_id, since_revision, accept_losses, ..Default::default() }))
+    }
+
+    /// Lets all later mutations accept these kinds of losses, as in `Mutation.accept_losses`.
+    pub fn accept_losses(&self, kinds: impl IntoIterator<Item = String>) {
+        self.accepted_losses.lock().extend(kinds);
+    }
+
+    /// Whether the cluster would refuse a change for this loss.
+    #[must_use]
+    pub fn is_refused_for(&self, loss: &v1::Loss) -> bool {
+        let accepted = self.accepted_losses.lock();
+        loss.needs_acceptance && !accepted.contains(&loss.what) && !accepted.contains(ALL_LOSSES)
     }
 
     /// Records a revision from a response.

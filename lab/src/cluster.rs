@@ -61,6 +61,8 @@ const API_PORT: u16 = 7200;
 
 /// The access files for commands on the cluster's hosts, and on this machine.
 const HOST_ACCESS: &str = "inside.json";
+/// The loss that a lab accepts: without KVM, the QEMU of Debian 12 could migrate no running guest otherwise.
+pub(crate) const LAB_LOSS: &str = "lost_writes";
 const ACCESS: &str = "access.json";
 
 /// How long a node may take to be ready.

@@ -98,6 +98,7 @@ impl Node {
         let mut command = self.command(self.program());
         command.current_dir(&self.directory).stdin(Stdio::null());
         command.env("XDG_CONFIG_HOME", &self.directory);
+        command.env("NOVACRON_ACCEPT_LOSSES", crate::cluster::LAB_LOSS);
         command
     }
 

@@ -117,6 +117,8 @@ pub struct Api {
     pub(crate) file_sessions: Arc<actors::FileSessions>,
     /// Limits the VMs that are being copied into images.
     pub(crate) capture_permits: Arc<tokio::sync::Semaphore>,
+    /// Orders the changes whose losses depend on each other.
+    pub(crate) loss_checks: Arc<tokio::sync::RwLock<()>>,
     /// The order of sorted lists, from one page to the next.
     pub(crate) cursors: list::Cursors,
     /// Cache of converted events, shared by all watchers.

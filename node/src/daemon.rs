@@ -142,6 +142,7 @@ impl Daemon {
             guest_connections: Default::default(),
             tickets: Default::default(),
             stopped: stopped.clone(),
+            loss_checks: Default::default(),
             cursors: Default::default(),
             event_cache: Default::default(),
             rate_limits: api::rate_limits(options.api.requests_per_second),

@@ -1,6 +1,6 @@
 # Prometheus for a NovaCron cluster. Any node lists all others as targets. Fill in the address of one of your nodes, the
 # cluster's CA certificate (identity/ca.crt in the data directory of any node) and the secret of a credential with the
-# role viewer (`novacron credential create prometheus --role viewer`).
+# role viewer (`novacron credential create prometheus --role viewer --cluster`).
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -91,6 +91,34 @@ pub fn optional_name(field: &str, text: &str) -> Result<Option<Name>, Rejected> 
     if text.is_empty() { Ok(None) } else { name(field, text).map(Some) }
 }
 
+/// Returns the refusal of a change for these losses, each as its word and its sentence.
+pub fn unaccepted_losses<'a>(losses: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+    const NAMED_MAX: usize = 5;
+    let (words, sentences): (std::collections::BTreeSet<_>, Vec<_>) = losses.unzip();
+
+    let mut named = sentences[..sentences.len().min(NAMED_MAX)].join("; ");
+    if sentences.len() > NAMED_MAX {
+        named += &format!("; and {} more", sentences.len() - NAMED_MAX);
+    }
+
+    format!(
+        "the change is refused: {named}. To accept that, add `--accept-loss {}`, or `accept_losses` in Terraform, Ansible \
+         and the API",
+        Vec::from_iter(words).join(",")
+    )
+}
+
+/// In place of a project, it stands for the whole cluster.
+pub const WHOLE_CLUSTER: &str = "-";
+
+/// Parses the project of an object that may cover all. An empty string and [`WHOLE_CLUSTER`] give `None`.
+///
+/// # Errors
+/// If it is invalid; reported for `field`.
+pub fn optional_project(field: &str, text: &str) -> Result<Option<Name>, Rejected> {
+    optional_name(field, if text == WHOLE_CLUSTER { "" } else { text })
+}
+
 /// Parses the name of a pool. An empty string gives `None`, which means the host's local storage.
 ///
 /// # Errors

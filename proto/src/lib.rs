@@ -75,6 +75,9 @@ pub mod rest {
     include!(concat!(env!("OUT_DIR"), "/routes.rs"));
 }
 
+/// In `Mutation.accept_losses`, it stands for every loss.
+pub const ALL_LOSSES: &str = "all";
+
 /// A request message that changes the cluster. Implemented for every message with a `mutation`.
 pub trait ChangeRequest: prost::Message + Clone {
     /// The name of the message in request digests. Digests are stored, so it never changes.

@@ -159,7 +159,8 @@ fn no_slip_becomes_part_of_an_excluded_value() {
 #[test]
 fn change_needs_a_value_in_each_term() {
     for (text, is_complete) in [
-        ("name:", true),
+        ("name:\"\"", true),
+        ("name:", false),
         ("a=\"\",b!=1", true),
         (" ", false),
         ("a=", false),

@@ -65,6 +65,16 @@ impl Request {
             }
         }
         let has_body = rule.has_field_by_name("body");
+
+        // The stories take protections away on purpose.
+        if method.input().get_field_by_name("mutation").is_some() {
+            if has_body {
+                fields.entry("mutation").or_insert(Value::Null)["acceptLosses"] = ["all"].into();
+            } else {
+                fields.insert("mutation.acceptLosses".to_owned(), "all".into());
+            }
+        }
+
         if !has_body && !fields.is_empty() {
             let pair = |(key, value): (&String, &Value)| {
                 format!("{key}={}", text(value).replace('=', "%3D"))

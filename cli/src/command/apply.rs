@@ -45,8 +45,19 @@ pub struct ManifestFile {
 }
 
 impl ManifestFile {
-    fn read(&self, session: &Session) -> Result<Manifest> {
-        manifest::read(&self.file, &self.project.resolve(session))
+    async fn read(&self, session: &Session) -> Result<Manifest> {
+        let mut manifest = manifest::read(&self.file, &self.project.resolve(session))?;
+        for object in &mut manifest.others {
+            // A policy is found by its name alone, and an existing one keeps its project.
+            let is_found_by_name = object.kind.key.iter().all(|name| name != "project");
+            let may_exist = is_found_by_name
+                && object.kind.has_optional_project()
+                && self.project.chosen().is_some();
+            if !may_exist || session.cluster().read(object.kind, &object.fields).await?.is_none() {
+                object.default_to(self.project.chosen());
+            }
+        }
+        Ok(manifest)
     }
 }
 
@@ -58,8 +69,8 @@ pub struct Apply {
     /// Create new VMs without starting them. Existing VMs stay as they are.
     #[arg(long)]
     stopped: bool,
-    /// Fail if the plan has a loss, such as a rollout or a removed deletion protection. An unattended run then cannot
-    /// undo such changes by others.
+    /// Also fail for a loss that can be undone, such as a rollout or a removed deletion protection. An unattended run then
+    /// cannot undo such changes by others.
     #[arg(long)]
     no_losses: bool,
 }
@@ -96,7 +107,14 @@ impl Plan {
         let mut warnings: Vec<_> = self.rows().flat_map(|(_, row)| row.warnings.clone()).collect();
         for rollout in warnings.extract_if(.., |warning| warning.what == "rollout") {
             let v1::Warning { kind, project, name, message, .. } = rollout;
-            losses.push(v1::Loss { kind, project, name, what: "vms".to_owned(), message });
+            losses.push(v1::Loss {
+                kind,
+                project,
+                name,
+                what: "vms".to_owned(),
+                message,
+                needs_acceptance: false,
+            });
         }
 
         v1::Outcome { losses, warnings, ..Default::default() }
@@ -159,13 +177,14 @@ async fn approve_effects(session: &Session, dry_run: &v1::Outcome) -> Result<()>
     if session.confirm.is_interactive() {
         session.confirm_change(dry_run, Question::IfLosses).await?;
     }
+    session.ensure_accepted(&dry_run.losses)?;
     session.warn_of(dry_run);
     Ok(())
 }
 
 /// Makes the changes in the order of their dependencies. Makes none if the plan refuses any.
 pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
-    let mut manifest = apply.manifest.read(session)?;
+    let mut manifest = apply.manifest.read(session).await?;
     let mut plan = planned(session, manifest.clone()).await?;
     if apply.no_losses {
         plan.ensure_no_losses()?;
@@ -212,7 +231,7 @@ fn announce(kind: &str, row: &v1::PlannedVm) {
 
 /// Shows what `apply` would do. Fails if any object would be refused.
 pub(crate) async fn plan(session: &Session, file: ManifestFile) -> Result<()> {
-    let plan = planned(session, file.read(session)?).await?;
+    let plan = planned(session, file.read(session).await?).await?;
     let (mut rows, mut columns) = (Vec::new(), PLAN_COLUMNS.to_vec());
     // Scripts rely on the columns and fields for a manifest that has only VMs.
     let has_kinds = !plan.steps.is_empty();

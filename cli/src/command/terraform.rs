@@ -81,15 +81,18 @@ fn print_docs(name: Option<&str>) -> Result<()> {
 }
 
 async fn connect(mut common: GlobalOptions, selection: Selection) -> Result<Arc<dyn Connection>> {
-    let Selection { access, context, project } = selection;
+    let Selection { access, context, project, accept_losses } = selection;
+    common.accept_loss.extend(accept_losses);
     if access.is_some() || context.is_some() {
         common.access = AccessOptions::new(access, context);
     }
     let mut session = Session::connect(common, TIMEOUT).await?;
     session.client = session.client.with_timeout(CALL_TIMEOUT);
-    if let Some(project) =
-        project.or_else(|| std::env::var("NOVACRON_PROJECT").ok()).filter(|it| !it.is_empty())
-    {
+    if let Some(project) = project.or_else(|| std::env::var("NOVACRON_PROJECT").ok()) {
+        anyhow::ensure!(
+            !project.is_empty(),
+            "NOVACRON_PROJECT is empty; give it a value, or unset it"
+        );
         session.chosen_project.get_or_init(|| project);
     }
     Ok(Arc::new(session))
@@ -109,6 +112,10 @@ impl Connection for Session {
 
     fn project(&self) -> &str {
         self.chosen_project.get().map_or(Session::project(self), String::as_str)
+    }
+
+    fn chosen_project(&self) -> Option<&str> {
+        self.chosen_project.get().map(String::as_str)
     }
 
     fn caller_project(&self) -> Option<&str> {

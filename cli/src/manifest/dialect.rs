@@ -120,18 +120,24 @@ fn read_standby(spec: &mut Values) -> Result<(), String> {
 }
 
 /// Checks `ports: []`, which may be a list that has lost its last port. Manifests that 0.1.0 exported have it for all
-/// ports, so it is refused only if it opens a port.
-pub(crate) fn check_empty_ports(file: &Described, current: Option<&Values>) -> Result<(), Invalid> {
+/// ports, so a new firewall may have it as a loss, whose message this returns.
+pub(crate) fn check_empty_ports(
+    file: &Described,
+    current: Option<&Values>,
+) -> Result<Option<String>, Invalid> {
     if *get(&file.fields, "ports") != json!([]) || !has_sources(&file.wanted(None)) {
-        return Ok(());
+        return Ok(None);
     }
 
     let problem = "`ports: []` opens all ports; if you mean that, remove the field";
-    if current.is_some_and(|current| get(current, "ports").get(0).is_some()) {
+    let message = format!("firewall {}: {problem}", file.name());
+    let Some(current) = current else { return Ok(Some(message)) };
+    if get(current, "ports").get(0).is_some() {
         return Err(Invalid(problem.to_owned()));
     }
-    eprintln!("warning: firewall {}: {problem}", file.name());
-    Ok(())
+
+    eprintln!("warning: {message}");
+    Ok(None)
 }
 
 /// Whether a firewall with these [complete](Kind::complete) values accepts only some sources.

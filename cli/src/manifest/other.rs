@@ -1,5 +1,6 @@
 //! The objects of a manifest other than VMs and their groups, and the keys of all objects.
 
+use proto::convert::WHOLE_CLUSTER;
 use provision::{Kind, Source, Values, get};
 use serde_json::Value;
 
@@ -83,9 +84,18 @@ impl Described {
         Ok(Described { kind, fields })
     }
 
+    /// Puts an object that could belong to the whole cluster into the chosen project, unless the file says where it is.
+    pub(crate) fn default_to(&mut self, chosen: Option<&str>) {
+        if let Some(project) = chosen.filter(|_| self.kind.has_optional_project()) {
+            self.fields.entry("project").or_insert_with(|| project.into());
+        }
+    }
+
     /// Its project; empty if it has none.
     pub(crate) fn project(&self) -> &str {
-        provision::text(&self.fields, "project")
+        Some(provision::text(&self.fields, "project"))
+            .filter(|name| *name != WHOLE_CLUSTER)
+            .unwrap_or_default()
     }
 
     /// Whether the object that its key has found belongs to another project than the file names. A policy's key has no

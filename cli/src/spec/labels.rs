@@ -62,6 +62,19 @@ pub(crate) fn read_selector(texts: &[String], labels: &mut Labels) -> Result<()>
     Ok(())
 }
 
+/// Reads the labels of a `set`. If any is given, they replace the old ones; `KEY-` only removes that one.
+pub(crate) fn replace_selector(typed: &[String], labels: &mut Labels) -> Result<()> {
+    let is_removal = |label: &String| label.ends_with('-') && !label.contains('=');
+    if typed.iter().any(is_removal) {
+        return change_selector(typed, labels);
+    }
+
+    if !typed.is_empty() {
+        labels.clear();
+    }
+    read_selector(typed, labels)
+}
+
 /// Like [`read_selector`], but `key-` removes a label.
 pub(crate) fn change_selector(texts: &[String], labels: &mut Labels) -> Result<()> {
     let (removals, selectors): (Vec<_>, Vec<_>) =

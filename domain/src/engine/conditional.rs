@@ -22,7 +22,9 @@ pub enum Conditional {
 }
 
 impl Conditional {
-    fn command(&self) -> &Command {
+    /// The command that depends on the row.
+    #[must_use]
+    pub fn command(&self) -> &Command {
         let (Conditional::IfUnchanged(.., command) | Conditional::IfAbsent(_, command)) = self;
         command
     }

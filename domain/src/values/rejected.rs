@@ -104,6 +104,9 @@ reasons! {
     /// The VM is protected against deletion.
     /// Turn off its deletion_protection with an update, then delete it.
     DeletionProtected = "DELETION_PROTECTED", Precondition;
+    /// The change has a loss that cannot be undone, such as that of a VM's last firewall.
+    /// Avoid the loss, or accept it: `--accept-loss` on the command line, `mutation.accept_losses` in the API.
+    LossNotAccepted = "LOSS_NOT_ACCEPTED", Precondition;
     /// The VM is being deleted.
     /// Wait until it is gone, then create a new one.
     VmDeleting = "VM_DELETING", Precondition;

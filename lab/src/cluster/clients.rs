@@ -52,14 +52,17 @@ impl Cluster {
     /// As [`Cluster::client_of`].
     pub fn client_with(&self, endpoints: Vec<String>, deadline: Duration) -> Result<Client> {
         let access = self.access.clone();
-        Ok(Client::new(Options {
+        let client = Client::new(Options {
             endpoints,
             ca_pem: access.authority,
             server_name: access.server_name,
             bearer: access.bearer,
             deadline,
             traceparent: None,
-        })?)
+        })?;
+
+        client.accept_losses([super::LAB_LOSS.to_owned()]);
+        Ok(client)
     }
 
     /// Waits until a node serves a linearizable read.

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, net::IpAddr, sync::Arc, time::Duration};
 
-use domain::{audit::Origin, id::CredentialId, name::Name};
+use domain::{audit::Origin, id::CredentialId, name::Name, rejected::Reason};
 use parking_lot::{Mutex, MutexGuard};
 use proto::v1;
 
@@ -28,6 +28,8 @@ pub(super) struct Facts {
     pub(super) is_change: bool,
     /// Whether the log has its command, so that the chain of changes records it.
     pub(super) is_in_log: bool,
+    /// Why the dry run of its change was refused.
+    pub(super) refusal: Option<Reason>,
     /// The projects whose user data its response shows. An empty name stands for the call's project, or any.
     pub(super) user_data_of: BTreeSet<String>,
 }

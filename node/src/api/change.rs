@@ -11,6 +11,7 @@ use domain::{
     rejected::{Reason, Rejected},
     vm::VmCommand,
 };
+use futures_util::future::Either;
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use proto::{ChangeRequest, Pending, UpdateRequest, v1};
 use raft_store::Consistency;
@@ -21,7 +22,7 @@ use super::{
     background::{self, BackgroundWait},
     call, cloud_init, errors,
     mask::{Keys, Mask},
-    visible::{CallerView, Run},
+    visible::{Accepted, CallerView, Run, add_consequences},
 };
 
 /// Makes a command from the caller's view and the id of its operation.
@@ -99,6 +100,7 @@ impl Api {
         call::note(|facts| facts.is_change = !mutation.validate_only);
         Box::pin(async move {
             let request = self.with_since(request.map_err(errors::rejected)?)?;
+            let accepted = Accepted::read(&mutation.accept_losses).map_err(errors::rejected)?;
             let mut since = Revision::from_u64(mutation.since_revision);
             let mut failures = 0;
             let mut wait = BackgroundWait::default();
@@ -128,7 +130,12 @@ impl Api {
                         let confirmed = mutation.fingerprint;
                         Box::pin(self.commit_confirmed(request.clone(), command, confirmed)).await
                     }
-                    false => self.commit(request.clone(), command).await,
+                    false if accepted.is_all() || !may_lose(&command) => {
+                        self.commit(request.clone(), command).await
+                    }
+                    false => {
+                        Box::pin(self.commit_accepted(request.clone(), command, &accepted)).await
+                    }
                 };
                 match done {
                     Err(error)
@@ -207,6 +214,29 @@ impl Api {
         stored.map(Response::into_inner).ok_or_else(refusal)
     }
 
+    /// Proposes a command unless it has a loss that the request must accept, and does not.
+    async fn commit_accepted(
+        &self,
+        request: Option<Request>,
+        command: Command,
+        accepted: &Accepted,
+    ) -> Result<v1::Outcome, Status> {
+        // Terraform deletes a VM's two firewalls at once, and each check must see the other deletion.
+        let _turn = if protects_vms(&command) {
+            Either::Left(self.loss_checks.write().await)
+        } else {
+            Either::Right(self.loss_checks.read().await)
+        };
+
+        let checked =
+            self.view(None).await?.ensure_accepted(request.clone(), command.clone(), accepted);
+        call::note(|facts| facts.refusal = checked.as_ref().err().map(|error| error.reason));
+
+        // A refused command is not proposed: by its turn it might succeed, with losses that nobody has seen.
+        checked.map_err(errors::rejected)?;
+        self.commit(request, command).await
+    }
+
     /// Proposes a command, and lists what it has taken away.
     async fn commit(
         &self,
@@ -227,7 +257,8 @@ impl Api {
         if let Some(before) = before {
             let after = self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision)));
             if let Ok(Ok(after)) = tokio::time::timeout(APPLY_TIMEOUT, after).await {
-                after.add_consequences(&before, &mut outcome, Run::Real);
+                let found = after.consequences(&before, &outcome, Run::Real);
+                add_consequences(&mut outcome, found);
             }
         }
         Ok(outcome)
@@ -272,6 +303,25 @@ impl Api {
         }
         build(&self.view(None).await?, operation).map_err(errors::rejected)
     }
+}
+
+/// Whether a command must be tried first. The frequent ones that have no loss to accept save that time.
+const fn may_lose(command: &Command) -> bool {
+    !matches!(
+        command,
+        Command::Lock(_)
+            | Command::Vm(
+                VmCommand::Create { .. } | VmCommand::Start { .. } | VmCommand::Stop { .. }
+            )
+    )
+}
+
+/// Whether a command changes a row that protects any number of VMs.
+fn protects_vms(command: &Command) -> bool {
+    if let Command::Conditional(conditional) = command {
+        return protects_vms(conditional.command());
+    }
+    matches!(command, Command::Firewall(_) | Command::BackupPolicy(_))
 }
 
 fn request(

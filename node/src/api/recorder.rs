@@ -117,7 +117,8 @@ impl Recorder {
             self.record_user_data(call).await?;
         }
         if is_refused {
-            let (record, _) = self.begin(call, code);
+            let result = call.facts().refusal.map_or(code, |reason| reason.code());
+            let (record, _) = self.begin(call, result);
             // The call is refused anyway.
             let _ = Box::pin(self.record(self.limit_refusals(record))).await;
         }

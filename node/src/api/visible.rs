@@ -9,6 +9,7 @@ mod cloud_migrations;
 mod costs;
 mod credentials;
 mod disks;
+mod effect;
 mod events;
 mod fingerprint;
 mod grants;
@@ -27,8 +28,9 @@ mod vms;
 mod warnings;
 
 pub(super) use backups::redact_store_failure;
+pub(super) use effect::{Accepted, Consequence, Effect};
 pub(super) use events::EventCache;
-pub(super) use losses::Run;
+pub(super) use losses::{Run, add_consequences, losses_of_image};
 
 use std::sync::Arc;
 
@@ -183,7 +185,7 @@ impl CallerView {
     /// Resolves the owner of an object that may belong to a project or to the cluster. Returns `None` for the cluster,
     /// which is the owner if a caller with a cluster role names no project.
     fn owner(&self, text: &str) -> Result<Option<Name>, Refused> {
-        if text.is_empty() {
+        if text.is_empty() || text == convert::WHOLE_CLUSTER {
             Ok(self.caller_project().cloned())
         } else {
             self.project(text).map(Some)
@@ -289,7 +291,8 @@ impl CallerView {
     ) -> Result<v1::Outcome, Rejected> {
         let before = self.clone();
         let mut outcome: v1::Outcome = self.dry_run(request, command)?.into();
-        self.add_consequences(&before, &mut outcome, Run::Dry);
+        let found = self.consequences(&before, &outcome, Run::Dry);
+        add_consequences(&mut outcome, found);
 
         let changes = || {
             let events = self.state().events.after(before.state().revision());
@@ -298,6 +301,18 @@ impl CallerView {
         let unchanged = changes().all(|change| is_known(before.state(), change));
         let fingerprint = fingerprint::fingerprint(before.state(), changes(), &outcome);
         Ok(v1::Outcome { operation: String::new(), unchanged, fingerprint, ..outcome })
+    }
+
+    /// Refuses a command that the cluster would refuse, or that has a loss which needs an acceptance and lacks it.
+    pub(super) fn ensure_accepted(
+        mut self,
+        request: Option<Request>,
+        command: Command,
+        accepted: &Accepted,
+    ) -> Result<(), Rejected> {
+        let before = self.clone();
+        let outcome = self.dry_run(request, command)?.into();
+        accepted.ensure(&self.consequences(&before, &outcome, Run::Real))
     }
 
     /// Counts the writes of rows since an earlier view.

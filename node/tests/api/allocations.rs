@@ -21,9 +21,9 @@ const CALLS: u32 = 200;
 /// Allocations and bytes. Record a new figure when it has fallen, or when a feature is worth its cost.
 const RECORDED: [(&str, [u64; 2]); 4] = [
     ("a read", [124, 33_200]),
-    ("a label change", [252, 102_200]),
+    ("a label change", [342, 144_900]),
     ("a create", [246, 107_100]),
-    ("an idle VM", [6, 2_900]),
+    ("an idle VM", [9, 3_150]),
 ];
 
 fn labelled(turn: u32) -> v1::VmSpec {

@@ -123,7 +123,7 @@ pub async fn call(client: &Client, name: &str, message: &Value) -> Reply {
     let pool = DescriptorPool::decode(proto::DESCRIPTORS).unwrap();
     let method = pool.services().find_map(|service| service.methods().find(|it| it.name() == name));
     let (call, mut message) = (Call::from_method(&method.unwrap()).unwrap(), message.clone());
-    if call.input.get_field_by_name("mutation").is_some() {
+    if call.input.get_field_by_name("mutation").is_some() && message.get("mutation").is_none() {
         message["mutation"] = serde_json::to_value(client.new_mutation().await.unwrap()).unwrap();
     }
     call.over_grpc(client, &message).await
@@ -169,7 +169,12 @@ fn flatten(prefix: &str, fields: &Map<String, Value>, query: &mut Vec<String>) {
             Value::String(text) => {
                 query.push(format!("{prefix}{key}={}", text.replace('=', "%3D")));
             }
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::Array(_) => {
+            Value::Array(items) => {
+                for item in items {
+                    flatten(prefix, &Map::from_iter([(key.clone(), item.clone())]), query);
+                }
+            }
+            Value::Null | Value::Bool(_) | Value::Number(_) => {
                 query.push(format!("{prefix}{key}={value}"));
             }
         }

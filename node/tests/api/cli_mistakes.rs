@@ -70,7 +70,7 @@ async fn mistakes_are_named_with_their_remedy() {
         ("vm import 100.conf -p red", 2, "nothing was uploaded: project red would exceed"),
         ("image get old", 4, ""),
         ("credential create ci -p red --ttl 1d", 0, ""),
-        ("credential revoke ci", 4, "`novacron credential revoke ci -p \"red\"`"),
+        ("credential revoke ci", 4, "`novacron credential revoke ci -p red`"),
         ("credential list", 0, "EXPIRED"),
         ("vm delete web web", 0, "VM web deleted"),
     ]);

@@ -24,7 +24,7 @@ async fn start(lines: &[&str]) -> (Lab, Shell) {
 async fn options_that_would_be_ignored_are_refused_or_honoured() {
     let (lab, shell) = start(&[
         "vm create web --image tiny",
-        "credential create viewer --access-out viewer.json",
+        "credential create viewer --cluster --access-out viewer.json",
         "context add viewer viewer.json",
     ])
     .await;
@@ -34,8 +34,8 @@ async fn options_that_would_be_ignored_are_refused_or_honoured() {
 
     let narrow = "use --only instead of --role";
     shell.check(&[
-        ("credential create shop --role operator -l team=shop", 2, narrow),
-        ("credential create shop -l team=shop", 2, narrow),
+        ("credential create shop --cluster --role operator -l team=shop", 2, narrow),
+        ("credential create shop --cluster -l team=shop", 2, narrow),
         ("credential revoke shop", 4, "shop"),
         ("member add --issuer corp --group shop --role operator -l team=shop", 2, narrow),
         ("alert-rule set down vm-running --below 1 --within 5m", 2, "use --for"),
@@ -97,6 +97,7 @@ async fn every_set_and_update_prints_its_differences() {
         "location set office --at 50.1,8.7",
     ])
     .await;
+    let shell = shell.accepting("scope,firewall");
 
     // A command, its object, and all its differences.
     let table: &[(&str, &str, &[&str])] = &[
@@ -138,7 +139,7 @@ async fn every_set_and_update_prints_its_differences() {
         (
             "migration-policy set databases --bandwidth 100M",
             "migration policy databases",
-            &["labels: app=db → -", "bandwidth: - → 100M/s"],
+            &["bandwidth: - → 100M/s"],
         ),
         ("alert-rule set down vm-running --below 1 --for 5m", "alert rule down", &["for: - → 5m"]),
         ("territory set dach --add CH", "territory dach", &["countries: AT,DE → AT,CH,DE"]),
@@ -186,9 +187,9 @@ async fn losses_are_printed_once_and_asked_about_once() {
 
     // A command, a loss or warning, and the number of questions.
     for (line, text, questions) in [
-        ("migration-policy set databases --bandwidth 1G", "and not only to", 1),
+        ("migration-policy set databases -l app-", "and not only to", 1),
         ("backup-policy set hourly --snapshots -l tier=gold", "and no longer to", 1),
-        ("backup-policy set hourly --snapshots --keep-last 2", "and not only to", 1),
+        ("backup-policy set hourly --snapshots -l tier-", "and not only to", 1),
         ("alert-rule set down vm-running --below 1 -l app=db", "applies only to", 1),
         ("vm update db --memory 512", "needs a restart", 0),
         ("firewall delete pg", "loses its last firewall", 1),

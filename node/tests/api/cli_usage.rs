@@ -61,7 +61,7 @@ async fn commands_print_json_and_readable_output() {
     check("event list --by nobody -o json", 0, &[("", json!([]))]);
     check("event list --kind nonsense -o json", 2, &[("/fieldViolations/0/field", json!("kinds"))]);
     check(
-        "credential create alice --ttl 90d --access-out alice.json -o json",
+        "credential create alice --cluster --ttl 90d --access-out alice.json -o json",
         0,
         &[("/kind", json!("credential"))],
     );

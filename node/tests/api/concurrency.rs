@@ -25,7 +25,7 @@ async fn set_is_refused_with_an_old_etag_or_if_only_new_is_wanted() {
         (
             "Silence",
             "Silences",
-            json!({"silence": "x", "what": {"until": until, "reason": "work"}}),
+            json!({"silence": "x", "what": {"project": "-", "until": until, "reason": "work"}}),
         ),
     ] {
         let with = |field: &str, value: &Value| {

@@ -39,6 +39,7 @@ fn losses(outcome: &Value) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn outcome_lists_what_a_change_takes_away() {
     let (lab, shell) = start(3).await;
+    let shell = shell.accepting("all");
     // This policy takes no snapshot during the test. One would make the cluster refuse `--failover rebuild`.
     let in_three_days = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(72);
     let day = in_three_days.strftime("%a").to_string().to_lowercase();
@@ -55,7 +56,7 @@ async fn outcome_lists_what_a_change_takes_away() {
         ("firewall create all --to app=db --port 22", &[]),
         ("firewall delete all", &[]),
         ("firewall update pg --to app=database", &["db firewall"]),
-        ("address update ip --vm web", &["db external_address", "web firewall"]),
+        ("address update ip --vm web", &["web firewall", "db external_address"]),
         ("backup-policy delete mirror", &["db replica", "db failover"]),
         ("vm update db --publish none", &["db port"]),
         ("vm rename db old", &["db dns_name"]),
@@ -78,7 +79,7 @@ async fn outcome_lists_what_a_change_takes_away() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn loss_is_a_question_on_a_terminal_and_a_warning_elsewhere() {
+async fn loss_is_a_question_on_a_terminal_and_a_refusal_elsewhere() {
     let (lab, shell) = start(1).await;
     shell.write("db.yaml", "{kind: vm, name: db, spec: {labels: {tier: null}}}");
     let open = "loses its last firewall, and accepts every connection through its network, 192.0.2.10, its published";
@@ -117,7 +118,8 @@ async fn loss_is_a_question_on_a_terminal_and_a_warning_elsewhere() {
     shell.check(&[
         ("plan -f db.yaml", 0, warning),
         ("backup-policy update hourly -l tier=x --dry-run", 0, warning),
-        ("apply -f db.yaml", 0, warning),
+        ("apply -f db.yaml", 1, "`--accept-loss snapshots`"),
+        ("apply -f db.yaml --accept-loss snapshots", 0, warning),
     ]);
     lab.cluster.stop().await;
 }
@@ -129,7 +131,7 @@ async fn new_vm_is_told_what_it_does_not_get() {
         "vm schedule db mon-fri 9-17",
         "vm delete db",
         "vm update web --publish 5432",
-        "address update ip --vm web",
+        "address update ip --vm web --accept-loss firewall",
         "vm-group create api --image tiny --nic lab --min 0 --max 1",
     ] {
         shell.ok(line);
@@ -154,6 +156,7 @@ async fn new_vm_is_told_what_it_does_not_get() {
 #[tokio::test(flavor = "multi_thread")]
 async fn policies_groups_and_projects_take_their_further_options() {
     let (lab, shell) = start(1).await;
+    let shell = shell.accepting("snapshots");
     let policy = "backup-policy get hourly -o csv --no-headers --columns every,hours";
     let group = "vm-group get pool -o json";
     shell.check(&[
@@ -204,6 +207,7 @@ async fn input_is_understood_or_refused() {
         ("apply -f blank-ports", 2, "`ports` is empty"),
         ("plan -f one-source", 0, "create"),
         ("plan -f exported", 0, "warning: firewall new: `ports: []` opens all ports"),
+        ("apply -f exported", 1, "`--accept-loss scope`"),
         ("apply -f last-port", 2, "`ports: []` opens all ports"),
         (
             "backup-policy set x --snapshots -l tier=gold -l tier=silver",
@@ -214,11 +218,15 @@ async fn input_is_understood_or_refused() {
         ("vm update web --label a=1 --label a=2", 0, "keeps the last"),
         ("backup-policy update nosuch --every 1h", 4, "nosuch"),
         ("backup-policy update hourly --hours 22:00-06:00", 0, "hours: - → 22:00-06:00"),
-        ("backup-policy update hourly --every 7d --keep-daily 3", 0, "every: 1d → 7d"),
+        (
+            "backup-policy update hourly --every 7d --keep-daily 3 --accept-loss snapshots",
+            0,
+            "every: 1d → 7d",
+        ),
         (policy, 0, "tier=gold,7d,22:00-06:00,\"7 last, 3 daily\""),
         ("backup-policy update hourly --replica", 2, "add another one"),
-        ("backup-policy update mirror --every 1h", 0, "every: 1m → 1h"),
-        ("backup-policy set hourly --snapshots --keep-last 9", 0, "labels: tier=gold → -"),
+        ("backup-policy update mirror --every 1h --accept-loss replica", 0, "every: 1m → 1h"),
+        ("backup-policy set hourly --snapshots --keep-last 9", 0, "keep.last: 7 → 9"),
         (
             "backup-policy set x --snapshots --keep-daily 7d",
             2,

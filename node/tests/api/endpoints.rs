@@ -136,7 +136,9 @@ async fn fixed_endpoints_keep_the_cli_from_other_nodes() {
     shell.write("fixed.json", &access(true));
     shell.write("learning.json", &access(false));
     shell.ok("--access learning.json project list");
-    shell.ok("--access fixed.json credential create bob --role viewer --access-out bob.json");
+    shell.ok(
+        "--access fixed.json credential create bob --cluster --role viewer --access-out bob.json",
+    );
     let one = client(&first).with_fixed_endpoints();
     one.discover(LIMIT).await.unwrap();
     assert_eq!(one.probe_all(LIMIT).await.len(), 1);

@@ -82,7 +82,7 @@ async fn an_outcome_and_its_change_have_the_same_key() {
 
     let issuer = json!({"name": "corp", "url": provider.url, "clientId": "novacron"});
     assert_eq!(change_and_get_key(&lab, "/v1/issuers", issuer).await, "corp");
-    let member = json!({"issuer": "corp", "group": "it/ops", "role": "viewer"});
+    let member = json!({"issuer": "corp", "group": "it/ops", "role": "viewer", "project": "-"});
     assert_eq!(change_and_get_key(&lab, "/v1/members", member).await, "it/ops");
 
     let lock = "/v1/projects/default/locks/deploy";

@@ -368,7 +368,8 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("SetSetting", json!({"setting": "voters-max", "value": "3"}), 200),
         ("SetSetting", json!({"setting": "voters-max", "value": "1000"}), 400),
         ("GetSetting", json!({"setting": "voters-max"}), 200),
-        ("CreateCredential", json!({"name": "ci", "role": "viewer"}), 200),
+        ("CreateCredential", json!({"name": "ci", "role": "viewer"}), 400),
+        ("CreateCredential", json!({"name": "ci", "role": "viewer", "project": "-"}), 200),
         ("CreateCredential", json!({"name": "ci2", "role": "king"}), 400),
         ("ListCredentials", json!({}), 200),
         ("GetCredential", json!({"credential": "$credential"}), 200),
@@ -399,7 +400,11 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("ListIssuers", json!({}), 200),
         ("UpdateIssuer", json!({"issuer": "none"}), 404),
         ("DeleteIssuer", json!({"issuer": "none"}), 404),
-        ("AddMember", json!({"issuer": "none", "user": "7", "role": "viewer"}), 404),
+        (
+            "AddMember",
+            json!({"issuer": "none", "user": "7", "role": "viewer", "project": "-"}),
+            404,
+        ),
         ("AddMember", json!({"issuer": "none", "role": "viewer"}), 400),
         ("ListMembers", json!({}), 200),
         ("GetMember", json!({"issuer": "none", "group": "team"}), 404),
@@ -835,6 +840,7 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
     access.endpoints = vec![access.endpoints[1].clone()];
     let unprivileged = Unprivileged::of(&lab).await;
     let client = client(&access);
+    client.accept_losses(["all".to_owned()]);
     let mut refused = BTreeSet::new();
     let mut variables = json!({});
     let mut called = BTreeSet::new();

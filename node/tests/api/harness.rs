@@ -157,7 +157,7 @@ impl Lab {
             mutation: admin.new_mutation().await.unwrap(),
             name: name.to_owned(),
             role: role.to_owned(),
-            project: project.to_owned(),
+            project: if project.is_empty() { "-" } else { project }.to_owned(),
             ..Default::default()
         };
         let created = admin.call(request, async |channel, request| {

@@ -68,7 +68,6 @@ async fn edits_that_weaken_a_safeguard_are_asked_about() {
         "vm clone db copy",
         "vm attach copy data",
         "backup-policy set hourly --snapshots -l app=none --keep-last 9",
-        "backup-policy pause hourly",
         "vm-group create pool --image tiny --memory 64M --min 1 --max 2 --target cpu=50",
     ] {
         shell.ok(line);
@@ -82,7 +81,6 @@ async fn edits_that_weaken_a_safeguard_are_asked_about() {
         ("apply -f open.yaml", "loses its deletion protection"),
         ("apply -f rebuild.yaml", "gets new disks"),
         ("apply -f less.yaml", "2 last instead of 9"),
-        ("backup-policy set hourly --snapshots -l app=none --keep-last 9", "`set` resumes it"),
         ("vm-group update pool --min 0 --target load=5", "removes for good"),
     ] {
         let screen = shell.on_terminal(line, "n\n").out;

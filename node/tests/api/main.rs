@@ -40,6 +40,7 @@ mod plans;
 mod project_option;
 mod protection;
 mod reference;
+mod safe_defaults;
 mod sample;
 mod scripted;
 mod shell;

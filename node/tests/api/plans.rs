@@ -28,7 +28,7 @@ async fn start() -> (Lab, Shell) {
         "vm attach db scratch",
         "vm attach safe guarded",
         "address pool set office --range 192.0.2.10-192.0.2.19 --quota default=2",
-        "address create ip --pool office --vm db",
+        "address create ip --pool office --vm db --accept-loss firewall",
         "firewall create pg --to app=pg --port 5432",
         "backup-policy set hourly --snapshots -l app=none --keep-last 5",
         "migration-policy set slow -l app=db --bandwidth 100",
@@ -121,10 +121,7 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
         ),
         (vec![policy("slow", json!({"labels": {"app": "web"}}))], vec![""]),
         (vec![policy("slow", json!({"bandwidthMibPerSecond": 100}))], vec!["slow scope"]),
-        (
-            vec![policy("new", json!({})), policy("own", json!({"project": "shop"}))],
-            vec!["new cluster_wide", ""],
-        ),
+        (vec![policy("new", json!({})), policy("own", json!({"project": "shop"}))], vec!["", ""]),
         (
             vec![("SetAlertRule", json!({"alertRule": "vm-down", "rule": rule}))],
             vec!["vm-down scope"],
@@ -134,8 +131,8 @@ async fn plan_has_refusals_losses_and_warnings_and_changes_nothing() {
             vec!["pg scope"],
         ),
         (
-            vec![("CreateCredential", json!({"name": "ci", "role": "admin"}))],
-            vec!["ci cluster_wide"],
+            vec![("CreateCredential", json!({"name": "ci", "role": "admin", "project": "-"}))],
+            vec![""],
         ),
     ];
 
@@ -190,7 +187,8 @@ async fn plan_shows_objects_without_secrets_and_grants_no_rights() {
 #[tokio::test(flavor = "multi_thread")]
 async fn work_of_a_plan_is_bounded() {
     let lab = Lab::start(1, 1, 0).await;
-    let batches = |count| vec![("ActOnVms", json!({"action": "stop", "filter": "name:"})); count];
+    let batches =
+        |count| vec![("ActOnVms", json!({"action": "stop", "filter": "name:\"\""})); count];
 
     assert_eq!(plan(&lab.client(), &batches(40)).await.len(), 40);
     check_refusals(&lab.client(), &[("PlanChanges", request(&batches(1_000)), "split them")]).await;

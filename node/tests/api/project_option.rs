@@ -18,7 +18,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
         shell.ok(&format!("project create {project}"));
     }
     shell.ok("vm create web --image tiny --memory 64");
-    shell.ok("credential create ci");
+    shell.ok("credential create ci --cluster");
     shell.write("web.yaml", "kind: vm\nname: web\nspec: {image: tiny, memory: 128}\n");
     shell.write("blue.yaml", "kind: vm\nname: web\nproject: blue\nspec: {image: tiny}\n");
     let in_red =

@@ -14,6 +14,7 @@ use crate::harness::Lab;
 pub struct Shell {
     directory: TempDir,
     access: PathBuf,
+    accepted_losses: &'static str,
 }
 
 /// A command's exit code and output.
@@ -28,14 +29,19 @@ impl Shell {
         let directory = tempfile::tempdir().unwrap();
         let access = directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-        Shell { directory, access }
+        Shell { directory, access, accepted_losses: "" }
     }
 
     /// A shell whose `access.json` does not exist yet.
     pub fn without_cluster() -> Shell {
         let directory = tempfile::tempdir().unwrap();
         let access = directory.path().join("access.json");
-        Shell { directory, access }
+        Shell { directory, access, accepted_losses: "" }
+    }
+
+    /// Lets every command accept these losses, as in `NOVACRON_ACCEPT_LOSSES`.
+    pub fn accepting(self, accepted_losses: &'static str) -> Shell {
+        Shell { accepted_losses, ..self }
     }
 
     pub fn command(&self, line: &str) -> Command {
@@ -48,6 +54,7 @@ impl Shell {
             .env("HOME", self.directory.path())
             .env_remove("SSH_AUTH_SOCK")
             .env_remove("NOVACRON_PROJECT")
+            .env("NOVACRON_ACCEPT_LOSSES", self.accepted_losses)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());

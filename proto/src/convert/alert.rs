@@ -134,7 +134,7 @@ pub fn read_rule(name_text: &str, rule: v1::AlertRule) -> Result<AlertCommand, R
         signal,
         condition,
         for_ms: rule.for_ms,
-        project: optional_name("rule.project", &rule.project)?,
+        project: super::optional_project("rule.project", &rule.project)?,
         labels,
         severity,
         summary: rule.summary,
@@ -153,7 +153,7 @@ pub fn read_silence(name_text: &str, silence: v1::Silence) -> Result<AlertComman
     Ok(AlertCommand::SetSilence(Box::new(Silence {
         name: name("silence", name_text)?,
         rule: optional_name("what.rule", &silence.rule)?,
-        project: optional_name("what.project", &silence.project)?,
+        project: super::optional_project("what.project", &silence.project)?,
         subject: optional_name("what.of", &silence.of)?,
         until_wall_ms: u64::try_from(until.as_millisecond()).unwrap_or(0),
         reason: silence.reason,

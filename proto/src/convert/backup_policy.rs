@@ -77,7 +77,7 @@ pub fn backup_policy(policy: &BackupPolicy, vm_counts: &BTreeMap<&Name, u64>) ->
 pub fn read(name_text: &str, policy: v1::BackupPolicy) -> Result<BackupPolicyCommand, Rejected> {
     Ok(BackupPolicyCommand::Set {
         name: name("backup_policy", name_text)?,
-        project: optional_name("policy.project", &policy.project)?,
+        project: super::optional_project("policy.project", &policy.project)?,
         rules: Box::new(read_rules(&policy)?),
         labels: super::labels("policy.labels", policy.labels)?,
     })

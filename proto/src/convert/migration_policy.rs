@@ -41,10 +41,7 @@ pub fn read(
     name_text: &str,
     policy: v1::MigrationPolicy,
 ) -> Result<MigrationPolicyCommand, Rejected> {
-    let project = match policy.project.as_str() {
-        "" => None,
-        text => Some(name("policy.project", text)?),
-    };
+    let project = super::optional_project("policy.project", &policy.project)?;
     let labels = super::labels("policy.labels", policy.labels)?;
     let on_no_response = match policy.when_silent.as_str() {
         "" => OnNoResponse::default(),

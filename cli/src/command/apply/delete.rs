@@ -95,6 +95,9 @@ async fn check(session: &Session, existing: &[Existing]) -> Result<v1::Outcome> 
 /// Deletes each object before those that it needs. Deletes none if the cluster would refuse any.
 pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
     let mut objects = manifest::read_keys(&options.file, &options.project.resolve(session))?;
+    for object in &mut objects {
+        object.default_to(options.project.chosen());
+    }
     objects.sort_by_key(|object| Reverse(object.kind.rank()));
 
     let existing = find_existing(session, objects).await.context("nothing was deleted")?;
@@ -121,6 +124,11 @@ pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
             "nothing was deleted: the objects or the losses have changed since you were asked; try again"
         );
     }
+    session.accept_confirmed(&checked.losses);
+    session.ensure_accepted(&checked.losses)?;
+
+    // Any other loss is that of an object which goes too.
+    session.client.accept_losses([client::ALL_LOSSES.to_owned()]);
 
     for (object, planned) in
         existing.iter().filter(|entry| !is_snapshot_of_listed_vm(entry, &existing))

@@ -200,9 +200,11 @@ pub(super) async fn check(
         "update".clone_into(&mut row.action);
         "live".clone_into(&mut row.takes);
     }
-    if kind.name == "firewall" {
-        dialect::check_empty_ports(object, difference.current.as_ref())?;
-    }
+    let all_ports = if kind.name == "firewall" {
+        dialect::check_empty_ports(object, difference.current.as_ref())?
+    } else {
+        None
+    };
 
     let checked = session.cluster().check(&calls).await?;
     // The file may only spell a value differently.
@@ -215,27 +217,36 @@ pub(super) async fn check(
     if let Some(current) = &difference.current {
         row.message = doubts(object, current).join("; ");
     } else {
-        row.losses.extend(null_limits(object));
+        let messages = null_limits(object).into_iter().chain(all_ports);
+        row.losses.extend(messages.map(|message| wide_scope(object, message)));
     }
     Ok(())
 }
 
-/// Returns a loss for each limit of a new object that is null, as an unset variable makes it.
-fn null_limits(object: &Described) -> Vec<v1::Loss> {
+/// Describes each limit of a new object that is null, as an unset variable makes it.
+fn null_limits(object: &Described) -> Vec<String> {
     let Described { kind, fields } = object;
     let is_null_limit = |Attribute { name, input, .. }: &&Attribute| {
         let is_limit = input.restricts || ["only", "project"].contains(&name.as_str());
         is_limit && !dialect::exists(kind) && fields.get(name) == Some(&Value::Null)
     };
 
-    let losses = kind.inputs().filter(is_null_limit).map(|Attribute { name, .. }| v1::Loss {
-        kind: kind.name.replace('-', " "),
+    let describe = |Attribute { name, .. }: &Attribute| {
+        format!("`{name}` of {} is null, so it sets no limit", kind.describe(fields))
+    };
+    kind.inputs().filter(is_null_limit).map(describe).collect()
+}
+
+/// A loss that only the file shows, since the request has no trace of an empty value.
+fn wide_scope(object: &Described, message: String) -> v1::Loss {
+    v1::Loss {
+        kind: object.kind.name.replace('-', " "),
         project: object.project().to_owned(),
         name: object.name(),
         what: "scope".to_owned(),
-        message: format!("`{name}` of {} is null, so it sets no limit", kind.describe(fields)),
-    });
-    losses.collect()
+        message,
+        needs_acceptance: true,
+    }
 }
 
 /// Returns the reasons why an existing object may not be what the file describes, although no field shows it.

@@ -18,7 +18,7 @@ use columns::{columns, columns_of};
 /// The project option of objects that belong either to one project or to the whole cluster.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Owner {
-    /// The project that it is for. Default: as for `create`.
+    /// The project that it is for; `-` for the whole cluster. Default: as for `create`.
     #[arg(
         short,
         long,
@@ -31,6 +31,20 @@ pub struct Owner {
 }
 
 impl Owner {
+    /// Returns the project of a request, or with `is_cluster` the whole cluster. That overrules the variable.
+    pub(crate) fn or_cluster(self, is_cluster: bool) -> Result<String> {
+        if !is_cluster {
+            return Ok(self.project);
+        }
+
+        let is_typed = self.project != Session::project_of_new();
+        anyhow::ensure!(
+            !is_typed,
+            crate::Exit::Usage("--cluster conflicts with --project".to_owned())
+        );
+        Ok(proto::convert::WHOLE_CLUSTER.to_owned())
+    }
+
     /// Replaces the option's help, for `mut_arg`.
     pub(crate) fn help(text: &'static str) -> impl FnOnce(Arg) -> Arg {
         move |option| option.help(text)
@@ -60,7 +74,7 @@ pub enum Verb {
     /// A quota below the current usage stops nothing: it only keeps the project from growing. The same holds
     /// for a budget. --disk-iops and --disk-bandwidth apply at once to each of its VMs, except rented ones.
     #[command(
-        after_help = "Examples:\n  novacron project update red --vms 20 --memory 128G --bridge br0\n  novacron project update red --vms unlimited --bridge none\n  novacron project update shop --budget 4000 --cost-label team\n  novacron project update shop --advice apply --window \"sat 02:00-05:00\""
+        after_help = "Examples:\n  novacron project update red --vms 20 --memory 128G --bridge br0\n  novacron project update red --vms unlimited --accept-loss scope\n  novacron project update shop --budget 4000 --cost-label team\n  novacron project update shop --advice apply --window \"sat 02:00-05:00\""
     )]
     Update {
         /// The name of the project.

@@ -8,6 +8,7 @@ use anyhow::{Error, Result, ensure};
 use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 use client::v1::{self, credentials_client::CredentialsClient};
 use jiff::Timestamp;
+use proto::convert::WHOLE_CLUSTER;
 use tonic::Code;
 
 use crate::{
@@ -26,12 +27,12 @@ use crate::{
 pub enum CredentialVerb {
     /// Create a credential, and print its secret. The secret is shown only once.
     #[command(
-        after_help = "Examples:\n  novacron credential create bob --role operator --invite\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n  novacron credential create support --only power,console -l team=shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
+        after_help = "Examples:\n  novacron credential create bob --role operator --cluster --invite\n  novacron credential create alice --role operator --cluster --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n  novacron credential create support --only power,console -l team=shop --cluster\n\nWith the file, alice runs `novacron context add NAME alice.json`."
     )]
     #[command(mut_arg(
         "project",
         Owner::help(
-            "The only project in which it holds the role: a service account. Default: the whole cluster or, with a project's credential, that project"
+            "The only project in which it holds the role: a service account. With a project's credential, the default is that project"
         )
     ))]
     Create {
@@ -50,6 +51,9 @@ pub enum CredentialVerb {
         limit: Limit,
         #[command(flatten)]
         owner: Owner,
+        /// Give it the role in the whole cluster, instead of a project.
+        #[arg(long)]
+        cluster: bool,
         /// How long the credential is valid: seconds, or with a unit as in 90d; 0 for 90 days.
         #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
         ttl: u32,
@@ -142,13 +146,21 @@ async fn explain(session: &Session, error: client::Error, name: &str, project: &
     }
     let mut named = list(session).await.unwrap_or_default();
     named.retain(|it| it.name == name && !it.revoked);
-    let project = if project.is_empty() { session.own_project.as_deref() } else { Some(project) };
+    let project = if ["", WHOLE_CLUSTER].contains(&project) {
+        session.own_project.as_deref()
+    } else {
+        Some(project)
+    };
     let (here, elsewhere): (Vec<_>, Vec<_>) =
         named.into_iter().partition(|it| it.project == project.unwrap_or_default());
     let commands = |credentials: &[v1::Credential]| {
-        let all = credentials
-            .iter()
-            .map(|it| format!("`novacron credential revoke {name} -p {:?}`", it.project));
+        let all =
+            credentials
+                .iter()
+                .map(|credential| {
+                    if credential.project.is_empty() { WHOLE_CLUSTER } else { &credential.project }
+                })
+                .map(|project| format!("`novacron credential revoke {name} -p {project}`"));
         all.collect::<Vec<_>>().join(" or ")
     };
     let advice = match error.code() {
@@ -166,22 +178,16 @@ async fn explain(session: &Session, error: client::Error, name: &str, project: &
 
 pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
     match verb {
-        CredentialVerb::Create {
-            name,
-            access_out,
-            invite,
-            role,
-            limit,
-            owner: Owner { mut project },
-            ttl,
-        } => {
+        CredentialVerb::Create { name, access_out, invite, role, limit, owner, cluster, ttl } => {
+            let mut project = owner.or_cluster(cluster)?;
             if limit.is_load() && project.is_empty() {
                 session.project().clone_into(&mut project);
             }
             let (role, only, labels) = limit.read(role)?;
             let file = access_out.map(NewAccessFile::prepare).transpose()?;
             let what = format!("credential {name} created");
-            let scope = Some(project.clone()).filter(|project| !project.is_empty());
+            let scope =
+                Some(project.clone()).filter(|project| !["", WHOLE_CLUSTER].contains(&&**project));
             let scope = scope.or_else(|| session.own_project.clone());
             let request = v1::CreateCredentialRequest {
                 mutation: session.mutation(false).await?,

@@ -18,7 +18,7 @@ pub enum Verb {
     ///
     /// If they have another role there, it is replaced, and users who have it must sign in again.
     #[command(
-        after_help = "Examples:\n  novacron member add --issuer corp --group web-team --role operator --project red\n  novacron member add --issuer corp --user 248289761001 --role admin"
+        after_help = "Examples:\n  novacron member add --issuer corp --group web-team --role operator --project red\n  novacron member add --issuer corp --user 248289761001 --role admin --cluster"
     )]
     Add {
         #[command(flatten)]
@@ -43,7 +43,7 @@ pub enum Verb {
 #[command(mut_arg(
     "project",
     Owner::help(
-        "The only project in which they have the role. Default: the whole cluster or, with a project's credential, that project"
+        "The only project in which they have the role. With a project's credential, the default is that project"
     )
 ))]
 pub struct Principal {
@@ -58,6 +58,9 @@ pub struct Principal {
     group: Option<String>,
     #[command(flatten)]
     owner: Owner,
+    /// In the whole cluster, instead of a project.
+    #[arg(long)]
+    cluster: bool,
 }
 
 impl Principal {
@@ -84,7 +87,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 .map_or(format!("the role {role}"), |only| format!("the actions {only}"));
             let what = format!("{} has {rights}", who.name());
             let (role, only, labels) = limit.read(role)?;
-            let Principal { issuer, user, group, owner: Owner { project } } = who;
+            let Principal { issuer, user, group, owner, cluster } = who;
+            let project = owner.or_cluster(cluster)?;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             session
                 .track(
@@ -117,7 +121,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Remove { who } => {
             let what = format!("{} removed", who.name());
-            let Principal { issuer, user, group, owner: Owner { project } } = who;
+            let Principal { issuer, user, group, owner, cluster } = who;
+            let project = owner.or_cluster(cluster)?;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::RemoveMemberRequest { mutation: None, issuer, user, group, project };
             let outcome = change!(session, MembersClient, remove_member, request).await?;

@@ -4,14 +4,16 @@ use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use client::v1::{self, alerts_client::AlertsClient};
 use domain::alert::Signal;
+use proto::convert::WHOLE_CLUSTER;
 use serde_json::Value;
 
 use crate::{
     Session, all_pages, call, change,
     command::compute::vm::Project,
+    existing,
     exit::Exit,
     output::{Column, Format, at, column, labels, number, wide},
-    spec::read_selector,
+    spec::{replace_selector, set},
     when,
 };
 
@@ -52,7 +54,7 @@ pub enum AlertVerb {
 /// Subcommands for alert rules.
 #[derive(Clone, Debug, Subcommand)]
 pub enum RuleVerb {
-    /// Create or replace a rule. Options that are not given get their defaults.
+    /// Create a rule, or change the given options of an existing one.
     #[command(
         after_help = "Examples:\n  novacron alert-rule set db-down vm-running --below 1 --for 30s -l role=db --severity critical --summary \"a database does not run\"\n  novacron alert-rule set no-db vm-running --absent -l role=db\n  novacron alert-rule set disk-fills disk-used-percent --rises 10 --within 1h"
     )]
@@ -74,7 +76,7 @@ pub enum RuleVerb {
 /// Subcommands for silences.
 #[derive(Clone, Debug, Subcommand)]
 pub enum SilenceVerb {
-    /// Mute the notifications of certain alerts for a while.
+    /// Mute the notifications of certain alerts for a while. An existing silence keeps the filters that are not given.
     #[command(
         after_help = "Example:\n  novacron silence set rack-b --rule host-lost --of h7 --hours 4 --reason \"new memory\""
     )]
@@ -100,21 +102,21 @@ pub struct Rule {
     /// The period for --rises: seconds, or with a unit as in 10m. Default: 1h.
     #[arg(long = "within", value_name = "TIME", value_parser = when::seconds_as_ms)]
     within_ms: Option<u64>,
-    /// How long the condition must hold before the alert fires: seconds, or with a unit as in 5m.
-    #[arg(long = "for", value_name = "TIME", default_value = "0", value_parser = when::seconds_as_ms)]
-    for_ms: u64,
-    /// Watch the VMs of this project only.
-    #[arg(short, long, value_name = "NAME", default_value = "")]
-    project: String,
-    /// Watch only VMs or hosts with this label; repeat for those that have all of them.
+    /// How long the condition must hold before the alert fires: seconds, or with a unit as in 5m. Default: 0.
+    #[arg(long = "for", value_name = "TIME", value_parser = when::seconds_as_ms)]
+    for_ms: Option<u64>,
+    /// Watch the VMs of this project only; `-` for all. Default: NOVACRON_PROJECT, or all.
+    #[arg(short, long, value_name = "NAME")]
+    project: Option<String>,
+    /// Watch only VMs or hosts with this label; repeat for those that have all of them. `KEY-` removes an old one.
     #[arg(short, long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
-    /// The severity of the alert.
-    #[arg(long, default_value = "warning", value_parser = ["info", "warning", "critical"])]
-    severity: String,
+    /// The severity of the alert. Default: warning.
+    #[arg(long, value_parser = ["info", "warning", "critical"])]
+    severity: Option<String>,
     /// The text of the notification, one sentence.
-    #[arg(long, value_name = "TEXT", default_value = "")]
-    summary: String,
+    #[arg(long, value_name = "TEXT")]
+    summary: Option<String>,
 }
 
 /// Returns the help for a rule's signal, which lists all signals.
@@ -147,14 +149,17 @@ pub struct Silence {
     /// The name of the silence.
     name: String,
     /// Mute the alerts of this rule only.
-    #[arg(long, value_name = "NAME", default_value = "")]
-    rule: String,
-    /// Mute alerts about VMs of this project only.
-    #[arg(short, long, value_name = "NAME", default_value = "")]
-    project: String,
+    #[arg(long, value_name = "NAME")]
+    rule: Option<String>,
+    /// Mute alerts about VMs of this project only; `-` for all. Default: NOVACRON_PROJECT.
+    #[arg(short, long, value_name = "NAME")]
+    project: Option<String>,
     /// Mute alerts about this VM, host or node only.
-    #[arg(long, value_name = "NAME", default_value = "")]
-    of: String,
+    #[arg(long, value_name = "NAME")]
+    of: Option<String>,
+    /// Mute all alerts.
+    #[arg(long, conflicts_with_all = ["rule", "project", "of"])]
+    all: bool,
     /// How long the silence lasts: seconds, or with a unit as in 30m.
     #[arg(long = "for", value_name = "TIME", value_parser = when::seconds, conflicts_with = "hours")]
     seconds: Option<u32>,
@@ -242,16 +247,14 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
     match verb {
         RuleVerb::Set(rule) => {
             let what = format!("alert rule {} set", rule.name);
+            session.ensure_in_chosen_project("alert-rule", &rule.name).await?;
             session.track("alert-rule", &[("name", &rule.name)]).await;
-            let request = rule.request()?;
+            let old = existing(get_rule(session, rule.name.clone()).await)?;
+            let request = rule.request(old)?;
             let outcome = change!(session, AlertsClient, set_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
-        RuleVerb::Get { name } => {
-            let request = v1::GetAlertRuleRequest { alert_rule: name, freshness: None };
-            let rule = call!(session, AlertsClient, get_alert_rule, request).await?;
-            session.output.row(&rule, RULES)
-        }
+        RuleVerb::Get { name } => session.output.row(&get_rule(session, name).await?, RULES),
         RuleVerb::List => {
             let request = v1::ListAlertRulesRequest::default();
             let (rows, _) =
@@ -259,6 +262,7 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
             session.output.rows(&rows, RULES)
         }
         RuleVerb::Delete { name } => {
+            session.ensure_in_chosen_project("alert-rule", &name).await?;
             let what = format!("alert rule {name} deleted");
             let request = v1::DeleteAlertRuleRequest { mutation: None, alert_rule: name };
             let outcome = change!(session, AlertsClient, delete_alert_rule, request).await?;
@@ -271,8 +275,11 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
     match verb {
         SilenceVerb::Set(silence) => {
             let what = format!("silence {} set", silence.name);
+            session.ensure_in_chosen_project("silence", &silence.name).await?;
             session.track("silence", &[("name", &silence.name)]).await;
-            let request = silence.request()?;
+            let request = v1::GetSilenceRequest { silence: silence.name.clone(), freshness: None };
+            let old = existing(call!(session, AlertsClient, get_silence, request).await)?;
+            let request = silence.request(old)?;
             let outcome = change!(session, AlertsClient, set_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
@@ -282,6 +289,7 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
             session.output.rows(&rows, SILENCES)
         }
         SilenceVerb::Delete { name } => {
+            session.ensure_in_chosen_project("silence", &name).await?;
             let what = format!("silence {name} deleted");
             let request = v1::DeleteSilenceRequest { mutation: None, silence: name };
             let outcome = change!(session, AlertsClient, delete_silence, request).await?;
@@ -290,8 +298,13 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
     }
 }
 
+async fn get_rule(session: &Session, name: String) -> Result<v1::AlertRule, client::Error> {
+    let request = v1::GetAlertRuleRequest { alert_rule: name, freshness: None };
+    call!(session, AlertsClient, get_alert_rule, request).await
+}
+
 impl Rule {
-    fn request(self) -> Result<v1::SetAlertRuleRequest> {
+    fn request(self, old: Option<v1::AlertRule>) -> Result<v1::SetAlertRuleRequest> {
         let Condition { above, below, absent: _, rises } = self.test;
         if self.within_ms.is_some() && rises.is_none() {
             let text = "--within is the period of --rises; for the time that a condition must hold, use --for";
@@ -304,20 +317,28 @@ impl Rule {
             (.., Some(value)) => ("rises", value),
             (None, None, None) => ("absent", 0),
         };
+        let old = old.unwrap_or_else(|| v1::AlertRule {
+            project: Session::project_of_new(),
+            severity: "warning".to_owned(),
+            ..Default::default()
+        });
+        let within_ms = self.within_ms.or((old.within_ms > 0).then_some(old.within_ms));
         let mut rule = v1::AlertRule {
             signal: self.signal,
             test: test.to_owned(),
             value,
-            within_ms: if test == "rises" { self.within_ms.unwrap_or(3_600_000) } else { 0 },
-            for_ms: self.for_ms,
-            project: self.project,
-            severity: self.severity,
-            summary: self.summary,
-            ..Default::default()
+            within_ms: if test == "rises" { within_ms.unwrap_or(3_600_000) } else { 0 },
+            ..old
         };
-        read_selector(&self.labels, &mut rule.labels)?;
+
+        set(&mut rule.for_ms, self.for_ms);
+        set(&mut rule.project, self.project);
+        set(&mut rule.severity, self.severity);
+        set(&mut rule.summary, self.summary);
+        replace_selector(&self.labels, &mut rule.labels)?;
         Ok(v1::SetAlertRuleRequest {
             alert_rule: self.name,
+            etag: rule.etag,
             rule: Some(rule),
             ..Default::default()
         })
@@ -325,18 +346,24 @@ impl Rule {
 }
 
 impl Silence {
-    fn request(self) -> Result<v1::SetSilenceRequest> {
+    fn request(self, old: Option<v1::Silence>) -> Result<v1::SetSilenceRequest> {
         let seconds = self.seconds.map_or(i64::from(self.hours) * 3_600, i64::from);
         let until = jiff::Timestamp::now().checked_add(jiff::SignedDuration::from_secs(seconds));
         let until = until.context("--hours is too large")?;
-        let what = v1::Silence {
-            rule: self.rule,
-            project: self.project,
-            of: self.of,
-            until: until.to_string(),
-            reason: self.reason,
-            ..Default::default()
+
+        let mut what = if self.all {
+            v1::Silence { project: WHOLE_CLUSTER.to_owned(), ..Default::default() }
+        } else {
+            old.unwrap_or_else(|| v1::Silence {
+                project: Session::project_of_new(),
+                ..Default::default()
+            })
         };
+        set(&mut what.rule, self.rule);
+        set(&mut what.project, self.project);
+        set(&mut what.of, self.of);
+
+        let what = v1::Silence { until: until.to_string(), reason: self.reason, ..what };
         Ok(v1::SetSilenceRequest { silence: self.name, what: Some(what), ..Default::default() })
     }
 }

@@ -11,7 +11,6 @@ use tonic::Code;
 use self::options::Policy;
 use crate::{
     Session, all_pages, call, change,
-    confirm::Question,
     output::{Column, at, column, labels, list, number, wide, yes_no},
     when,
 };
@@ -19,10 +18,9 @@ use crate::{
 /// Subcommands for backup policies.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
-    /// Create or replace a policy. Options that are not given get their defaults.
+    /// Create a policy, or change the given options of an existing one.
     ///
-    /// Without a --keep option it keeps 7 daily, 4 weekly and 6 monthly backups, or the last 7 snapshots. That also
-    /// applies to those that the policy has already made.
+    /// Without a --keep option, a new policy keeps 7 daily, 4 weekly and 6 monthly backups, or the last 7 snapshots.
     #[command(after_help = "Examples:
   novacron backup-policy set nightly --store nas --hours 22:00-06:00 --time-zone Europe/Berlin --test-every 7d
   novacron backup-policy set gold -l tier=gold --store nas --copy-to offsite --every 1h --keep-hourly 24 --keep-daily 30
@@ -126,6 +124,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.rows(&rows, COLUMNS)
         }
         Verb::Delete { name } => {
+            session.ensure_in_chosen_project("backup-policy", &name).await?;
             let what = format!("backup policy {name} deleted");
             let request = v1::DeleteBackupPolicyRequest { mutation: None, backup_policy: name };
             let outcome =
@@ -141,6 +140,7 @@ async fn get(session: &Session, name: String) -> Result<v1::BackupPolicy, client
 }
 
 async fn set_paused(session: &Session, name: String, paused: bool) -> Result<()> {
+    session.ensure_in_chosen_project("backup-policy", &name).await?;
     let old = get(session, name.clone()).await?;
     let done = format!("backup policy {name} {}", if paused { "paused" } else { "resumed" });
     let request = v1::SetBackupPolicyRequest {
@@ -156,24 +156,18 @@ async fn set_paused(session: &Session, name: String, paused: bool) -> Result<()>
 
 async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()> {
     let (name, dry_run) = (options.name.clone(), options.dry_run);
+    session.ensure_in_chosen_project("backup-policy", &name).await?;
+
     let old = match get(session, name.clone()).await {
         Err(error) if error.code() == Some(Code::NotFound) && !is_update => None,
         old => Some(old?),
     };
-    let policy = match old.clone().filter(|_| is_update) {
-        Some(old) => options.into_update(old)?,
-        None => options.into_policy()?,
+    // It must not undo a concurrent change.
+    let etag = old.as_ref().map_or(0, |old| old.etag);
+    let policy = match old {
+        Some(old) if is_update => options.into_update(old)?,
+        old => options.into_policy(old)?,
     };
-    // An update must not undo a concurrent one.
-    let etag = old.as_ref().filter(|_| is_update).map_or(0, |old| old.etag);
-
-    let mut question = Question::IfLosses;
-    if old.as_ref().is_some_and(|old| old.paused) && !policy.paused {
-        eprintln!(
-            "warning: backup policy {name} is paused, and `set` resumes it; `backup-policy update` keeps the pause"
-        );
-        question = Question::Continue;
-    }
 
     let mut request = v1::SetBackupPolicyRequest {
         mutation: None,
@@ -193,8 +187,7 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         return Ok(());
     }
 
-    let outcome =
-        change!(session, BackupPoliciesClient, set_backup_policy, request, question).await?;
+    let outcome = change!(session, BackupPoliciesClient, set_backup_policy, request).await?;
     let done = if is_update { "updated" } else { "set" };
     session.finish(&format!("backup policy {name} {done}"), Some(outcome)).await?;
 
@@ -222,7 +215,7 @@ mod tests {
 
     fn parse(flags: &str) -> Option<v1::BackupPolicy> {
         let parsed = Flags::try_parse_from(["set", "nightly"].into_iter().chain(flags.split(' ')));
-        parsed.ok()?.policy.into_policy().ok()
+        parsed.ok()?.policy.into_policy(None).ok()
     }
 
     #[test]

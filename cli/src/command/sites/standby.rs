@@ -11,9 +11,11 @@ use crate::{
     Session, all_pages, call, change,
     command::compute::vm::remote::RemoteFlags,
     confirm::{Confirm, Question},
+    existing,
     exit::Exit,
     manifest::{self, dialect::Export},
     output::{Column, Format, at, column, list, plain, wide, yes_no},
+    spec::set as set_given,
     unit::parse_bandwidth,
     when,
 };
@@ -21,7 +23,7 @@ use crate::{
 /// Subcommands for standbys.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
-    /// Keep copies of a project's VMs in another cluster. Options that are not given get their defaults.
+    /// Keep copies of a project's VMs in another cluster. An existing standby keeps the options that are not given.
     ///
     /// VMs with the label `no-standby` are left out. There they start in the order of `--failover-after`.
     #[command(after_help = "Examples:
@@ -98,26 +100,26 @@ pub struct Spec {
     #[arg(long, value_name = "PROVIDER[/PROJECT]")]
     to: String,
     /// A third cluster, which both sites have as a provider. With it the standby site fails over by itself, and guests
-    /// end here if their host reaches neither of the two.
+    /// end here if their host reaches neither of the two. Empty for none.
     #[arg(long, value_name = "PROVIDER[/PROJECT]")]
     witness: Option<String>,
     /// The time for which this site must be unreachable before the standby site fails over. Default: 1m.
     #[arg(long, value_name = "TIME", requires = "witness", value_parser = when::seconds)]
     lease: Option<u32>,
-    /// The recovery point objective: the greatest age of a copy. Copies are updated twice as often.
-    #[arg(long, value_name = "TIME", default_value = "15m", value_parser = when::seconds)]
-    rpo: u32,
-    /// The recovery time objective: the time from a failover until the last VM is up.
-    #[arg(long, value_name = "TIME", default_value = "30m", value_parser = when::seconds)]
-    rto: u32,
+    /// The recovery point objective: the greatest age of a copy. Copies are updated twice as often. Default: 15m.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    rpo: Option<u32>,
+    /// The recovery time objective: the time from a failover until the last VM is up. Default: 30m.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    rto: Option<u32>,
     /// The check that all VMs or one must pass to be up: tcp:PORT, http:PORT/PATH or agent. Repeat it for other
     /// VMs. Without one, a guest only has to run.
     #[arg(long = "check", value_name = "[VM=]CHECK")]
     checks: Vec<String>,
-    /// The timeout for each VM to come up.
-    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = when::seconds)]
-    check_timeout: u32,
-    /// Rehearse once in each of these windows, such as "sun 3-5".
+    /// The timeout for each VM to come up. Default: 5m.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    check_timeout: Option<u32>,
+    /// Rehearse once in each of these windows, such as "sun 3-5". Empty for never.
     #[arg(long, value_name = "TIMES")]
     rehearse: Option<String>,
     /// The time zone of --rehearse, such as Europe/Berlin. Default: UTC.
@@ -297,26 +299,38 @@ async fn show(session: &Session, project: &str) -> Result<()> {
 }
 
 async fn set(session: &Session, options: Spec) -> Result<()> {
-    let mut spec = v1::StandbySpec {
-        to: options.to,
-        witness: options.witness.unwrap_or_default(),
-        lease_seconds: options.lease.unwrap_or_default(),
-        remote: options.remote.options(),
-        bandwidth_mib_per_second: options.bandwidth.unwrap_or_default(),
-        rpo_seconds: options.rpo,
-        rto_seconds: options.rto,
-        timeout_seconds: options.check_timeout,
-        rehearsals: options.rehearse.unwrap_or_default(),
-        time_zone: options.time_zone.unwrap_or_default(),
-        ..Default::default()
-    };
-    if [options.rpo, options.rto, options.check_timeout].contains(&0) {
+    if [options.rpo, options.rto, options.check_timeout].contains(&Some(0)) {
         return Err(
             Exit::Usage("--rpo, --rto and --check-timeout must be above 0".to_owned()).into()
         );
     }
 
-    (spec.check, spec.checks) = read_checks(options.checks)?;
+    let request = v1::GetStandbyRequest { project: options.project.clone(), freshness: None };
+    let old = existing(call!(session, StandbysClient, get_standby, request).await)?;
+    let old = old.and_then(|standby| standby.outbound?.spec);
+    let mut spec = old.unwrap_or_else(|| v1::StandbySpec {
+        rpo_seconds: 15 * 60,
+        rto_seconds: 30 * 60,
+        timeout_seconds: 5 * 60,
+        ..Default::default()
+    });
+
+    spec.to = options.to;
+    set_given(&mut spec.witness, options.witness);
+    set_given(&mut spec.lease_seconds, options.lease.or(spec.witness.is_empty().then_some(0)));
+    set_given(&mut spec.bandwidth_mib_per_second, options.bandwidth);
+    set_given(&mut spec.rpo_seconds, options.rpo);
+    set_given(&mut spec.rto_seconds, options.rto);
+    set_given(&mut spec.timeout_seconds, options.check_timeout);
+    set_given(&mut spec.rehearsals, options.rehearse);
+    set_given(
+        &mut spec.time_zone,
+        options.time_zone.or(spec.rehearsals.is_empty().then(String::new)),
+    );
+    options.remote.apply_to(&mut spec.remote);
+    if !options.checks.is_empty() {
+        (spec.check, spec.checks) = read_checks(options.checks)?;
+    }
 
     let project = options.project;
     let mut request = v1::SetStandbyRequest {

@@ -75,7 +75,7 @@ async fn no_layer_replica_or_copy_on_a_host_has_plain_text() {
     lab.run("backup create db; backup-policy set mirror --replica");
     lab.await_output("replica list -o csv --columns state", "ok");
     lab.run("backup create db");
-    lab.run_encrypted("backup-policy delete mirror");
+    lab.run_encrypted("backup-policy delete mirror --yes");
     assert!(first.contains(&lab.found_after("vm create copy --from db/first", "copy")));
     lab.run("vm delete copy --now; vm delete db --now; backup restore db --stopped");
     assert!(lab.found_after("vm start db", "db") >= flushed);

@@ -46,6 +46,7 @@ impl User {
             .env("PATH", path)
             .env("SHELL", "/bin/sh");
         shell.env("NOVACRON_ACCESS", &self.access).env("XDG_CONFIG_HOME", directory);
+        shell.env("NOVACRON_ACCEPT_LOSSES", "lost_writes");
         let output = shell.output().unwrap();
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         (output.status.code().unwrap(), text)

@@ -46,6 +46,7 @@ async fn log_lines_are_json_without_secrets() {
         mutation: client.new_mutation().await.unwrap(),
         name: "reader".to_owned(),
         role: "viewer".to_owned(),
+        project: "-".to_owned(),
         ..Default::default()
     };
     let made = client.call(request, async |channel, request| {

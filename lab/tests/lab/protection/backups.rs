@@ -200,7 +200,7 @@ async fn vm_of_a_lost_host_is_restored_elsewhere_and_in_a_new_cluster() {
     let later = lab.await_backup(&lab.backups().await).await;
     assert_eq!(later.state, "complete", "{later:?}");
     assert!(later.added_bytes < first.added_bytes / 2, "the image was stored again: {later:?}");
-    lab.run("backup-policy delete often");
+    lab.run("backup-policy delete often --yes");
 
     let lost = get(&lab.client, "db").await.unwrap().host;
     let node = lost[1..].parse::<usize>().unwrap() - 1;
@@ -326,7 +326,7 @@ async fn upload_survives_faults_and_the_guest_keeps_writing() {
             }
         }
         let backup = lab.await_backup(&earlier).await;
-        lab.run(&format!("backup-policy delete {name}"));
+        lab.run(&format!("backup-policy delete {name} --yes"));
         if fault == Fault::Store && backup.state == "failed" {
             assert!(backup.failure.contains(&format!("store {name}")), "{backup:?}");
             let is_idle = |all: &Vec<v1::Backup>| all.iter().all(|it| it.state != "uploading");

@@ -92,7 +92,7 @@ async fn files_come_from_a_backup_without_a_restore() {
         (BROWSE_MISSING, 0, &["event: error", r#""status":"NOT_FOUND""#]),
         ("novacron audit list -o wide", 0, &["read /etc/synced"]),
         (
-            "novacron credential create eye --access-out eye.json; novacron backup ls db:/ --access eye.json",
+            "novacron credential create eye --cluster --access-out eye.json; novacron backup ls db:/ --access eye.json",
             6,
             &[],
         ),

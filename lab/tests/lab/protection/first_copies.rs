@@ -92,7 +92,7 @@ async fn first_copies_are_measured_beside_nbdcopy() {
         run(&ber, "backup-policy set mirror --replica --every 1h");
         await_output(&ber, "replica list -o csv --no-headers --columns state", "ok");
     });
-    run(&ber, "backup-policy delete mirror");
+    run(&ber, "backup-policy delete mirror --yes");
     measure("migration to another cluster", &|| drop(run(&ber, "vm migrate db --to muc")));
     shell(directory, &format!("qemu-img compare source {}", disk_of(&muc, 0).display()));
     run(&ber, "vm delete db --now");

@@ -249,7 +249,7 @@ async fn project_survives_a_lost_site_as_rehearsed_and_returns() {
     let write = "dd of=/dev/vdb bs=1M seek=20 count=1 conv=fsync 2>/dev/null; echo 1";
     ask(&ber, &format!("echo stale | {write}"));
     await_update(&muc);
-    run(&ber, "standby delete default");
+    run(&ber, "standby delete default --yes");
     ask(&ber, &format!("head -c 512 /dev/zero | {write}"));
     eventually(|| {
         let left = run(&ber, "snapshot list db -o csv --no-headers --columns name");

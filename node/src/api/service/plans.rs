@@ -84,7 +84,7 @@ fn warn_of_unplaceable_vms(
     let mut warnings = view.unplaceable();
     for index in creations {
         if let Some(outcome) = &mut results[*index].outcome {
-            outcome.warnings.extend(warnings.remove(&outcome.object));
+            outcome.warnings.extend(warnings.remove(&outcome.object).map(v1::Warning::from));
         }
     }
 }

@@ -38,6 +38,15 @@ impl CallerView {
         Ok(self.owner(project)?.map_or(Scope::Cluster, Scope::Project))
     }
 
+    /// Like [`CallerView::scope`], for new rights. An unset variable must not give them in the whole cluster.
+    pub(in crate::api) fn chosen_scope(&self, project: &str) -> Result<Scope, Refused> {
+        if project.is_empty() && self.caller_project().is_none() {
+            let remedy = "is required: name one, or write `-` for the whole cluster (on the command line, --cluster)";
+            return Err(proto::convert::invalid("project", remedy).into());
+        }
+        self.scope(project)
+    }
+
     /// Whether an event's author is a credential of another project.
     pub(super) fn is_foreign_author(&self, author: &str) -> bool {
         let id = author.strip_prefix("credential:").and_then(|id| id.parse().ok());

@@ -46,7 +46,7 @@ impl CallerView {
 
         let mut message = format!("project {project} has no image {}", image.name);
         if image.project.is_none() {
-            message += "; to delete the one that all projects share, use -p ''";
+            message += "; to delete the one that all projects share, use -p -";
         }
         Err(Rejected::new(Reason::NotFound, message).into())
     }

@@ -1,6 +1,7 @@
 //! The losses of a change. They are found by comparing two states, so no command has to know its consequences.
 
 mod deletion;
+mod leaks;
 mod new_vm;
 mod purges;
 mod retention;
@@ -24,9 +25,15 @@ use domain::{
 };
 use proto::v1;
 
-use super::{CallerView, warnings::WARNINGS_MAX};
+pub(in crate::api) use leaks::of_image as losses_of_image;
 
-const LOSSES_MAX: usize = 100;
+use super::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
+
+/// The most losses in an outcome, and the most warnings.
+const LISTED_MAX: usize = 100;
 
 /// Something that a VM can lose.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,47 +71,42 @@ pub(in crate::api) enum Run {
 }
 
 impl CallerView {
-    /// Adds the losses and warnings of the entry that has led from `before` to this view.
-    pub(in crate::api) fn add_consequences(
+    /// Returns the losses and warnings of the entry that has led from `before` to this view.
+    pub(in crate::api) fn consequences(
         &self,
         before: &CallerView,
-        outcome: &mut v1::Outcome,
+        outcome: &v1::Outcome,
         run: Run,
-    ) {
+    ) -> Vec<Consequence> {
         let before = before.state();
         let revision = Revision::from_u64(outcome.revision);
         let previous = Revision::from_u64(outcome.revision.saturating_sub(1));
         let event = self.state().events.after(previous).ok().and_then(|mut events| events.next());
         let is_new = revision > before.revision();
         let Some(event) = event.filter(|event| is_new && event.revision == revision) else {
-            return;
+            return Vec::new();
         };
 
-        let mut losses = self.losses_of_survivors(before, &event.changes);
+        let mut found = self.losses_of_survivors(before, &event.changes);
         for change in &event.changes {
-            losses.extend(self.taken_along(before, change, &outcome.kind));
-            losses.extend(self.scope_loss(before, change));
-            losses.extend(self.retention_loss(before, change));
-            losses.extend(self.skipped_disks(before, change));
-            outcome.warnings.extend(self.warnings(before, change, &outcome.kind));
+            found.extend(self.taken_along(before, change, &outcome.kind));
+            found.extend(self.scope_loss(before, change));
+            found.extend(self.retention_loss(before, change));
+            found.extend(self.leaks(before, change));
+            found.extend(self.warnings(before, change, &outcome.kind));
             if run == Run::Dry {
-                outcome.warnings.extend(self.announcements(before, change, &outcome.kind));
+                found.extend(self.announcements(before, change, &outcome.kind));
             }
         }
 
         // This corrects announcements, so it follows them.
-        losses.extend(self.purges(before, &event.changes, outcome, run));
-
-        losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
-        let more = losses.len().saturating_sub(LOSSES_MAX);
-        losses.truncate(LOSSES_MAX);
-        outcome.losses = losses;
-        outcome.more_losses = u32::try_from(more).unwrap_or(u32::MAX);
-        outcome.warnings.truncate(WARNINGS_MAX);
+        let purges = self.purges(before, &event.changes, &outcome.object, &mut found, run);
+        found.extend(purges);
+        found
     }
 
     /// Returns the losses of the VMs and VM groups that remain.
-    fn losses_of_survivors(&self, before: &State, changes: &[Change]) -> Vec<v1::Loss> {
+    fn losses_of_survivors(&self, before: &State, changes: &[Change]) -> Vec<Consequence> {
         let after = self.state();
         let vms = affected_vms(before, changes).into_iter().filter_map(|(id, affected)| {
             let new = after.vms.get(&id)?;
@@ -123,14 +125,19 @@ impl CallerView {
     }
 }
 
-fn loss_of<R: Resource>(row: &R, what: &str, message: String) -> v1::Loss {
-    v1::Loss {
-        kind: R::KIND.to_owned(),
-        project: row.project().map(ToString::to_string).unwrap_or_default(),
-        name: row.name().to_owned(),
-        what: what.to_owned(),
-        message,
-    }
+/// Puts consequences into the lists of an outcome.
+pub(in crate::api) fn add_consequences(outcome: &mut v1::Outcome, found: Vec<Consequence>) {
+    let (mut losses, warnings): (Vec<_>, Vec<_>) =
+        found.into_iter().partition(|consequence| consequence.effect.is_loss());
+
+    // A user who accepts a long list must have seen its worst.
+    losses.sort_by_cached_key(|loss| {
+        (!loss.effect.needs_acceptance(), loss.project.clone(), loss.name.clone())
+    });
+    outcome.more_losses =
+        u32::try_from(losses.len().saturating_sub(LISTED_MAX)).unwrap_or(u32::MAX);
+    outcome.losses = losses.into_iter().take(LISTED_MAX).map(Into::into).collect();
+    outcome.warnings = warnings.into_iter().take(LISTED_MAX).map(Into::into).collect();
 }
 
 /// Finds the VMs that depend on the changed rows.
@@ -211,7 +218,7 @@ fn assets((state, vm): (&State, &Vm), affected: Affected) -> BTreeSet<Asset> {
     protection.chain(affected.network.then(|| network(state, vm)).into_iter().flatten()).collect()
 }
 
-fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<v1::Loss> {
+fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<Consequence> {
     let mut kept = assets(new, affected);
     let is_renamed = (&old.1.project, &old.1.name) != (&new.1.project, &new.1.name);
     if is_renamed {
@@ -239,61 +246,57 @@ fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<
 }
 
 /// Describes what stays behind when a VM moves to another project.
-fn left_in_project(
-    (state, vm): (&State, &Vm),
-) -> impl Iterator<Item = (&'static str, String)> + use<> {
+fn left_in_project((state, vm): (&State, &Vm)) -> impl Iterator<Item = (Effect, String)> + use<> {
     let project = &vm.project;
     let backups = state
         .backups
         .values()
         .filter(|it| it.manifest.vm == vm.id && it.manifest.project == *project)
         .count();
-    let backups = (backups > 0)
-        .then(|| ("backups", format!("leaves its backups ({backups}) in project {project}")));
+    let backups = (backups > 0).then(|| {
+        (Effect::NoBackups, format!("leaves its backups ({backups}) in project {project}"))
+    });
 
     let order = (!vm.spec.failover_after.is_empty())
-        .then(|| ("failover", "loses its start order".to_owned()));
+        .then(|| (Effect::NoFailover, "loses its start order".to_owned()));
     backups.into_iter().chain(order)
 }
 
-fn vm_loss(vm: &Vm, (what, predicate): (&str, String)) -> v1::Loss {
-    v1::Loss {
-        kind: Vm::KIND.to_owned(),
-        project: vm.project.to_string(),
-        name: vm.name.to_string(),
-        what: what.to_owned(),
-        message: format!("VM {} {predicate}", vm.name),
+fn vm_loss(vm: &Vm, (effect, predicate): (Effect, String)) -> Consequence {
+    about(vm, effect, format!("VM {} {predicate}", vm.name))
+}
+
+/// Returns the kind of a loss, and the sentence without its subject.
+fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (Effect, String) {
+    let open_at = || open_ways(after, new);
+    match asset {
+        Asset::Backups => (Effect::NoBackups, "gets no more backups".to_owned()),
+        Asset::Snapshots => (Effect::NoSnapshots, "gets no more scheduled snapshots".to_owned()),
+        Asset::Replica => (Effect::NoReplica, "loses its replica".to_owned()),
+        Asset::Failover => (Effect::NoFailover, "no longer fails over".to_owned()),
+        Asset::Standby => (Effect::NoStandby, "is no longer copied to its standby site".to_owned()),
+        Asset::Firewall => (Effect::Exposed, format!("loses its last firewall, and {}", open_at())),
+        Asset::NotExposed => (Effect::Exposed, format!("has no firewall, and {}", open_at())),
+        Asset::Nic(index) => {
+            (Effect::Nic, format!("loses its NIC number {}", removed_nic(index, old, new) + 1))
+        }
+        Asset::Address(ip) => (Effect::Address, format!("loses its address {ip}")),
+        Asset::ExternalAddress(ip) => {
+            (Effect::ExternalAddress, format!("loses its external address {ip}"))
+        }
+        Asset::Port(port) => (Effect::Port, format!("loses its published port {port}")),
+        Asset::DnsName => {
+            (Effect::DnsName, format!("loses its DNS name {}.{}.internal", old.name, old.project))
+        }
     }
 }
 
-/// Returns the API's word for a loss, and the sentence without its subject.
-fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (&'static str, String) {
-    let open_at = || {
-        let ports = new.spec.publish.iter().map(|port| format!("its published port {port}"));
-        let external = after.external_address_of(new.id).map(|it| it.ip.to_string());
-        let ways = ["its network".to_owned()].into_iter().chain(external).chain(ports);
-        format!("accepts every connection through {}", ways.collect::<Vec<_>>().join(", "))
-    };
-    match asset {
-        Asset::Backups => ("backups", "gets no more backups".to_owned()),
-        Asset::Snapshots => ("snapshots", "gets no more scheduled snapshots".to_owned()),
-        Asset::Replica => ("replica", "loses its replica".to_owned()),
-        Asset::Failover => ("failover", "no longer fails over".to_owned()),
-        Asset::Standby => ("standby", "is no longer copied to its standby site".to_owned()),
-        Asset::Firewall => ("firewall", format!("loses its last firewall, and {}", open_at())),
-        Asset::NotExposed => ("firewall", format!("has no firewall, and {}", open_at())),
-        Asset::Nic(index) => {
-            ("nic", format!("loses its NIC number {}", removed_nic(index, old, new) + 1))
-        }
-        Asset::Address(ip) => ("address", format!("loses its address {ip}")),
-        Asset::ExternalAddress(ip) => {
-            ("external_address", format!("loses its external address {ip}"))
-        }
-        Asset::Port(port) => ("port", format!("loses its published port {port}")),
-        Asset::DnsName => {
-            ("dns_name", format!("loses its DNS name {}.{}.internal", old.name, old.project))
-        }
-    }
+/// Describes the ways into a VM that has no firewall.
+fn open_ways(state: &State, vm: &Vm) -> String {
+    let ports = vm.spec.publish.iter().map(|port| format!("its published port {port}"));
+    let external = state.external_address_of(vm.id).map(|address| address.ip.to_string());
+    let ways = ["its network".to_owned()].into_iter().chain(external).chain(ports);
+    format!("accepts every connection through {}", ways.collect::<Vec<_>>().join(", "))
 }
 
 /// Returns the old position of the NIC whose removal has left the place `index` empty.
@@ -303,7 +306,7 @@ fn removed_nic(index: usize, old: &Vm, new: &Vm) -> usize {
     removed.nth(index.saturating_sub(kept.len())).map_or(index, |(position, _)| position)
 }
 
-fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Vec<v1::Loss> {
+fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Vec<Consequence> {
     let (desired, hourly) = (old.1.desired, after.hourly_minimum(new));
     let unpaid = || {
         format!(
@@ -323,20 +326,32 @@ fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Ve
 
     let disks = final_removals(after, old.1, new, shrinks.is_some());
     let all = [
-        ("vms", shrinks),
-        ("vms", disks),
-        ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
+        (Effect::Shrinks, shrinks),
+        (Effect::Shrinks, disks),
+        (Effect::Exposed, opens_members(old, (after, new))),
+        (Effect::Unencrypted, leaks::plain_members(old.1, new)),
+        (Effect::Misplaced, leaks::unbound_members(old.1, new)),
+        (Effect::PaidHourly, (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
     ];
-    let losses = all.into_iter().filter_map(|(what, predicate)| {
-        Some(v1::Loss {
-            kind: VmGroup::KIND.to_owned(),
-            project: new.project.to_string(),
-            name: new.name.to_string(),
-            what: what.to_owned(),
-            message: format!("VM group {} {}", new.name, predicate?),
-        })
+    let losses = all.into_iter().filter_map(|(effect, predicate)| {
+        Some(about(new, effect, format!("VM group {} {}", new.name, predicate?)))
     });
     losses.collect()
+}
+
+/// Describes a new template whose members no firewall selects, although one did before.
+fn opens_members(
+    (before, old): (&State, &VmGroup),
+    (after, new): (&State, &VmGroup),
+) -> Option<String> {
+    let is_selected = |state: &State, group: &VmGroup| {
+        let mut firewalls = state.firewalls.values().filter(|row| row.project == group.project);
+        firewalls.any(|row| label::has_all(&group.template.spec.labels, &row.spec.to))
+    };
+
+    let has_nics = [old, new].iter().all(|group| !group.template.spec.nics.is_empty());
+    (has_nics && is_selected(before, old) && !is_selected(after, new))
+        .then(|| "loses its last firewall, so its new VMs accept every connection".to_owned())
 }
 
 /// Describes the members that a change of a group removes without keeping their disks.

@@ -1,5 +1,5 @@
-//! The effects of a change that take nothing away, or that its call has asked for. Like losses, they are found by
-//! comparing two states.
+//! The effects of a change on the objects that it writes. Like the losses of others, they are found by comparing two
+//! states.
 
 mod cloud_migration;
 mod far;
@@ -21,17 +21,18 @@ use domain::{
     vm_group::VmGroup,
     volume::Volume,
 };
-use proto::{convert, v1};
+use proto::convert;
 
-use super::CallerView;
+use super::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
 use crate::api::cloud_init;
-
-pub(super) const WARNINGS_MAX: usize = 100;
 
 impl CallerView {
     /// Returns the warnings about a changed row. This view has the state after the change. `kind` is that of the object
     /// which the call names.
-    pub(super) fn warnings(&self, before: &State, change: &Change, kind: &str) -> Vec<v1::Warning> {
+    pub(super) fn warnings(&self, before: &State, change: &Change, kind: &str) -> Vec<Consequence> {
         if let Change::Vm(Row::Put(new)) = change
             && let Some(old) = before.vms.get(&new.id).filter(|_| self.sees_row(&**new))
         {
@@ -88,18 +89,6 @@ impl CallerView {
             rented_host::new_trust(before, new).filter(|_| self.sees_row(&**new))
         } else if let Change::BackupStore(Row::Put(new)) = change {
             weak_locks(before, new).filter(|_| self.sees_row(&**new))
-        } else if let Change::Credential(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "has its role in")
-        } else if let Change::Member(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "has its role in")
-        } else if let Change::BackupPolicy(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "applies to")
-        } else if let Change::MigrationPolicy(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "applies to")
-        } else if let Change::AlertRule(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "applies to")
-        } else if let Change::Silence(Row::Put(new)) = change {
-            self.cluster_wide(before, &**new, "applies to")
         } else {
             None
         };
@@ -112,14 +101,14 @@ impl CallerView {
         before: &State,
         change: &Change,
         kind: &str,
-    ) -> Vec<v1::Warning> {
+    ) -> Vec<Consequence> {
         if let Change::Snapshot(Row::Delete(key)) = change
             && kind == Snapshot::KIND
             && let Some(old) = before.snapshots.get(key)
             && let Some(vm) = self.vm_by_id(old.vm)
         {
             let message = format!("snapshot {} of VM {} is deleted for good", old.name, vm.name);
-            return vec![about(&**old, "purge", message)];
+            return vec![about(&**old, Effect::Purge, message)];
         }
         if let Change::Image(row) = change
             && kind == Image::KIND
@@ -143,7 +132,8 @@ impl CallerView {
             return Vec::new();
         };
 
-        let disks = self.fate_of_disks(vm, operation).map(|(what, fate)| about(&**vm, what, fate));
+        let disks =
+            self.fate_of_disks(vm, operation).map(|(effect, fate)| about(&**vm, effect, fate));
         let reboots =
             [Kind::Rebuild, Kind::Rollback].contains(&operation.kind) && has_guest(before, vm);
         let wakes = self.state().vms.get(&vm.id).is_some_and(|vm| vm.wake.is_some());
@@ -153,15 +143,15 @@ impl CallerView {
             "is powered off"
         };
         let reboot = format!("the guest of VM {} {fate}", vm.name);
-        disks.into_iter().chain(reboots.then(|| about(&**vm, "reboot", reboot))).collect()
+        disks.into_iter().chain(reboots.then(|| about(&**vm, Effect::Reboot, reboot))).collect()
     }
 
-    /// Returns the API's word for what happens to the disks, and the sentence.
-    fn fate_of_disks(&self, vm: &Vm, operation: &Operation) -> Option<(&'static str, String)> {
+    /// Returns what happens to the disks, and the sentence.
+    fn fate_of_disks(&self, vm: &Vm, operation: &Operation) -> Option<(Effect, String)> {
         let name = &vm.name;
         if operation.kind == Kind::Rebuild {
             return Some((
-                "disks",
+                Effect::Disks,
                 format!("a snapshot keeps the root disk of VM {name} for a day"),
             ));
         }
@@ -178,29 +168,29 @@ impl CallerView {
         let option = project_option(vm);
         Some(if is_kept {
             (
-                "disks",
+                Effect::Disks,
                 format!(
                     "`novacron vm undelete {id}{option}` brings VM {name} back for a day, with its disks and snapshots"
                 ),
             )
         } else {
-            ("purge", format!("VM {name} loses its disks for good, and cannot be undeleted"))
+            (Effect::Purge, format!("VM {name} loses its disks for good, and cannot be undeleted"))
         })
     }
 
     /// Warns of a volume that is taken from a guest which may be using it.
-    fn detachment(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
+    fn detachment(&self, before: &State, new: &Volume) -> Option<Consequence> {
         let old =
             before.volumes.get(&new.id)?.attached.filter(|old| old.detach_change.is_none())?;
         new.attached?.detach_change?;
 
         let vm = before.vms.get(&old.vm).filter(|vm| self.sees_row(&***vm))?;
         let message = format!("the running guest of VM {} loses volume {}", vm.name, new.name);
-        has_guest(before, vm).then(|| about(&**vm, "detach", message))
+        has_guest(before, vm).then(|| about(&**vm, Effect::Detach, message))
     }
 
     /// Returns a warning for each new VM of a plan that no host could take, by the VM's id.
-    pub(in crate::api) fn unplaceable(&self) -> BTreeMap<String, v1::Warning> {
+    pub(in crate::api) fn unplaceable(&self) -> BTreeMap<String, Consequence> {
         let state = self.state();
         // The cluster would wake one of them.
         if state.hosts.values().any(|host| host.is_asleep()) {
@@ -212,12 +202,15 @@ impl CallerView {
             let vm = self.vm_by_id(id)?;
             let mut reason = reason.to_string();
             self.redact_message(&mut reason);
-            Some((id.to_string(), about(vm, "unplaceable", format!("VM {}: {reason}", vm.name))))
+            Some((
+                id.to_string(),
+                about(vm, Effect::Unplaceable, format!("VM {}: {reason}", vm.name)),
+            ))
         });
         warnings.collect()
     }
 
-    fn fate_of_volume(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
+    fn fate_of_volume(&self, before: &State, new: &Volume) -> Option<Consequence> {
         // A volume that is deleted with its VM is reported as a loss instead.
         let old = before.volumes.get(&new.id).filter(|old| old.attached.is_none())?;
         if old.deleting || !new.deleting || !self.sees_row(new) {
@@ -230,7 +223,7 @@ impl CallerView {
         Some(if new.can_be_undeleted() {
             about(
                 new,
-                "disks",
+                Effect::Disks,
                 format!(
                     "`novacron volume undelete {id}{option}` brings volume {name} back for a day"
                 ),
@@ -238,14 +231,14 @@ impl CallerView {
         } else {
             about(
                 new,
-                "purge",
+                Effect::Purge,
                 format!("volume {name} loses its data for good, and cannot be undeleted"),
             )
         })
     }
 
     /// Warns of a new operation that sends running guests from a hypervisor which can damage them.
-    fn lost_writes(&self, before: &State, new: &Operation) -> Option<v1::Warning> {
+    fn lost_writes(&self, before: &State, new: &Operation) -> Option<Consequence> {
         const RISK: &str =
             "QEMU before 9.0 without KVM can lose writes to memory in a live migration";
         let is_migration = matches!(new.kind, Kind::Migrate | Kind::RemoteMigrate | Kind::Drain);
@@ -259,7 +252,7 @@ impl CallerView {
             let message =
                 format!("guests of host {} may crash: {RISK}; stop them first", host.name);
             let is_at_risk = has_guests && host.cpus().loses_writes && self.sees_cluster();
-            return is_at_risk.then(|| about(&**host, "lost_writes", message));
+            return is_at_risk.then(|| about(&**host, Effect::LostWrites, message));
         }
 
         let vm = self.vm_by_id(new.vm()?)?;
@@ -268,11 +261,11 @@ impl CallerView {
         let message =
             format!("the guest of VM {} may crash: {RISK}; a stopped VM migrates safely", vm.name);
         (is_live && state.host_of(vm)?.cpus().loses_writes)
-            .then(|| about(vm, "lost_writes", message))
+            .then(|| about(vm, Effect::LostWrites, message))
     }
 
     /// Warns of a migration or a move of disks that leaves a snapshot's memory on the VM's host.
-    fn stranded_memory(&self, before: &State, new: &Operation) -> Option<v1::Warning> {
+    fn stranded_memory(&self, before: &State, new: &Operation) -> Option<Consequence> {
         let is_new_move = matches!(new.kind, Kind::Migrate | Kind::Move)
             && !before.operations.contains_key(&new.id);
         let vm = self.vm_by_id(new.vm().filter(|_| is_new_move)?)?;
@@ -284,10 +277,10 @@ impl CallerView {
             "the memory of snapshot {} of VM {} stays on the host that saved it, and works only there",
             snapshot.name, vm.name
         );
-        Some(about(vm, "kept_disks", message))
+        Some(about(vm, Effect::KeptDisks, message))
     }
 
-    fn rollout(&self, before: &State, new: &VmGroup) -> Option<v1::Warning> {
+    fn rollout(&self, before: &State, new: &VmGroup) -> Option<Consequence> {
         let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(new))?;
         if old.template.version == new.template.version {
             return None;
@@ -295,34 +288,7 @@ impl CallerView {
 
         let count = self.state().group_status(new).outdated;
         let message = format!("VM group {} replaces its VMs ({count}), with their disks", new.name);
-        (count > 0).then(|| about(new, "rollout", message))
-    }
-
-    /// Warns of a new row that could have a project, and has none.
-    fn cluster_wide<R: Registered>(
-        &self,
-        before: &State,
-        new: &R,
-        verb: &str,
-    ) -> Option<v1::Warning> {
-        let is_new = !R::table(before).contains_key(&new.key());
-        if !is_new || new.project().is_some() || !self.sees_row(new) {
-            return None;
-        }
-
-        let subject = format!("{} {}", R::KIND, new.name());
-        let message = format!("{subject} names no project, so it {verb} the whole cluster");
-        Some(about(new, "cluster_wide", message))
-    }
-}
-
-pub(super) fn about<R: Registered>(row: &R, what: &str, message: String) -> v1::Warning {
-    v1::Warning {
-        kind: R::KIND.to_owned(),
-        project: row.project().map(ToString::to_string).unwrap_or_default(),
-        name: row.name().to_owned(),
-        what: what.to_owned(),
-        message,
+        (count > 0).then(|| about(new, Effect::Rollout, message))
     }
 }
 
@@ -333,45 +299,45 @@ fn project_option<R: Resource>(row: &R) -> String {
 }
 
 /// Says whether a deleted or retired image can be brought back.
-fn fate_of_image(before: &State, row: &Row<Image>) -> Option<v1::Warning> {
+fn fate_of_image(before: &State, row: &Row<Image>) -> Option<Consequence> {
     let old = &**before.images.get(&super::losses::key(row))?;
     let owner = old.project.as_ref().map(|project| format!("project {project}"));
     let subject = format!("image {} of {}", old.name, owner.as_deref().unwrap_or("all projects"));
 
-    let (what, fate) = match row {
-        Row::Delete(_) => ("purge", "is deleted for good".to_owned()),
+    let (effect, fate) = match row {
+        Row::Delete(_) => (Effect::Purge, "is deleted for good".to_owned()),
         Row::Put(new) if old.retired || !new.retired => return None,
         Row::Put(new) if new.kept_until_ms == 0 => {
-            ("disks", "is deleted for good once nothing needs it".to_owned())
+            (Effect::Disks, "is deleted for good once nothing needs it".to_owned())
         }
         // By id, since a successor may take its name.
         Row::Put(new) => {
             let undo = format!("`novacron image undelete {}` brings it back for a day", new.id);
-            ("disks", format!("is the only copy of a disk; {undo}"))
+            (Effect::Disks, format!("is the only copy of a disk; {undo}"))
         }
     };
-    Some(about(old, what, format!("{subject} {fate}")))
+    Some(about(old, effect, format!("{subject} {fate}")))
 }
 
 /// Warns of a VM that gets an end, or loses its saved memory or its protection.
-fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<v1::Warning> {
+fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<Consequence> {
     let mut warnings = Vec::new();
     let name = &new.name;
 
     let old_end = old.and_then(|old| old.spec.until_wall_ms);
     if let Some(end) = new.spec.until_wall_ms.filter(|end| old_end.is_none_or(|old| *end < old)) {
         let message = format!("VM {name} is deleted at {}", convert::format_time(end));
-        warnings.push(about(new, "expiry", message));
+        warnings.push(about(new, Effect::Expiry, message));
     }
     if old.is_some_and(|old| old.wake.is_some()) && new.wake.is_none() && !new.deleting {
         let message =
             format!("the suspended guest of VM {name} loses its memory, as in a power failure");
-        warnings.push(about(new, "reboot", message));
+        warnings.push(about(new, Effect::Reboot, message));
     }
     if old.is_some_and(|old| old.spec.deletion_protection) && !new.spec.deletion_protection {
         warnings.push(about(
             new,
-            "unprotected",
+            Effect::Unprotected,
             format!("VM {name} loses its deletion protection"),
         ));
     }
@@ -379,7 +345,7 @@ fn safeguards(old: Option<&Vm>, new: &Vm) -> Vec<v1::Warning> {
 }
 
 /// Warns of a store whose locks are no longer renewed, or whose new locks can be bypassed.
-fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
+fn weak_locks(before: &State, new: &BackupStore) -> Option<Consequence> {
     let name = &new.name;
     let old = before.backup_stores.get(name).and_then(|old| old.object_lock);
     let was_governance = old.is_some_and(|lock| lock.period.is_governance);
@@ -394,7 +360,7 @@ fn weak_locks(before: &State, new: &BackupStore) -> Option<v1::Warning> {
         ),
         Some(_) | None => return None,
     };
-    Some(about(new, "object_lock", message))
+    Some(about(new, Effect::ObjectLock, message))
 }
 
 /// Warns of the new parts of a spec that may have no effect.
@@ -403,12 +369,12 @@ fn idle_parts<R: Registered>(
     row: &R,
     spec: &VmSpec,
     old: Option<&VmSpec>,
-) -> Vec<v1::Warning> {
+) -> Vec<Consequence> {
     let mut warnings = Vec::new();
     let name = row.name();
 
     if let Some(reason) = cloud_init::doubt(spec, old) {
-        warnings.push(about(row, "cloud_init", format!("{name} may not be set up: {reason}")));
+        warnings.push(about(row, Effect::CloudInit, format!("{name} may not be set up: {reason}")));
     }
 
     if spec.rent.is_some()
@@ -421,13 +387,13 @@ fn idle_parts<R: Registered>(
             "{name} gets no rented machine, since project {project} may rent nowhere; an admin allows that with \
              `novacron project update {project} --rent`"
         );
-        warnings.push(about(row, "price_limit", message));
+        warnings.push(about(row, Effect::MayNotRent, message));
     }
     warnings
 }
 
 /// Warns of a new start order that is circular, or names a missing VM. A manifest may still create that.
-fn faulty_order(state: &State, old: Option<&Vm>, new: &Vm) -> Option<v1::Warning> {
+fn faulty_order(state: &State, old: Option<&Vm>, new: &Vm) -> Option<Consequence> {
     let is_new = old.is_none_or(|old| old.spec.failover_after != new.spec.failover_after);
     let mut names = new.spec.failover_after.iter().filter(|_| is_new && new.spec.start_delay_s > 0);
 
@@ -437,7 +403,7 @@ fn faulty_order(state: &State, old: Option<&Vm>, new: &Vm) -> Option<v1::Warning
             format!("the start order of VM {} is circular, so a start with {name} can wait five minutes", new.name)
         }),
     })?;
-    Some(about(new, "start_order", message))
+    Some(about(new, Effect::StartOrder, message))
 }
 
 /// Whether a VM is `wanted`, or starts after it through any others.
@@ -459,7 +425,7 @@ fn has_guest(state: &State, vm: &Vm) -> bool {
 fn restart_needed(
     (before, old): (&State, &Vm),
     (after, new): (&State, &Vm),
-) -> Option<v1::Warning> {
+) -> Option<Consequence> {
     // Only a change for the next start makes a new generation. Most updates can skip the costly conversion.
     if old.generation == new.generation || !has_guest(after, new) {
         return None;
@@ -471,11 +437,11 @@ fn restart_needed(
     let obstacle = before.resize_obstacle(old, &new.spec).filter(|_| is_resized);
     let reason = obstacle.map(|obstacle| format!(": {obstacle}")).unwrap_or_default();
     let message = format!("VM {} needs a restart for this change{reason}", new.name);
-    (is_cause && is_needed(after, new)).then(|| about(new, "restart_needed", message))
+    (is_cause && is_needed(after, new)).then(|| about(new, Effect::RestartNeeded, message))
 }
 
 /// Warns of a guest whose cores become sockets, since some licenses count those.
-fn more_sockets(old: &Vm, new: &Vm) -> Option<v1::Warning> {
+fn more_sockets(old: &Vm, new: &Vm) -> Option<Consequence> {
     let count = new.spec.vcpus;
     let is_split = old.spec.has_one_socket() && !new.spec.has_one_socket() && count > 1;
 
@@ -484,11 +450,11 @@ fn more_sockets(old: &Vm, new: &Vm) -> Option<v1::Warning> {
             "VM {} gets {count} sockets instead of one; if a license counts those, use hardware version 2",
             new.name
         );
-        about(new, "sockets", message)
+        about(new, Effect::Sockets, message)
     })
 }
 
-fn managed(old: &Vm, new: &Vm) -> Option<v1::Warning> {
+fn managed(old: &Vm, new: &Vm) -> Option<Consequence> {
     old.spec.labels.iter().find(|(key, value)| (key.as_str(), value.as_str()) == MANAGED_BY)?;
     let is_changed = old.spec != new.spec
         || old.name != new.name
@@ -496,5 +462,5 @@ fn managed(old: &Vm, new: &Vm) -> Option<v1::Warning> {
         || old.schedule != new.schedule;
 
     let message = format!("VM {} is managed by Terraform, whose next run may undo this", old.name);
-    is_changed.then(|| about(old, "managed", message))
+    is_changed.then(|| about(old, Effect::Managed, message))
 }

@@ -26,7 +26,7 @@
       POST /v1/projects/shop/networks: [{name: shop, prefix: 10.20.0.0/24}]
       POST /v1/projects/data/networks: [{name: data, prefix: 10.30.0.0/24}]
       PUT /v1/address-pools/public: [{first: 203.0.113.10, last: 203.0.113.29, quotas: {shop: 4, default: 4}}]
-      POST /v1/credentials: [{name: deploy, role: operator, project: shop}, {name: grafana, role: viewer}]
+      POST /v1/credentials: [{name: deploy, role: operator, project: shop}, {name: grafana, role: viewer, project: "-"}]
 
     - POST /v1/providers/cloud:mapImage: [{image: debian-13, region: us-1, called: debian-13}]
       POST /v1/hosts/cloud-us-1a:label: &us [{set: {country: US}}]

@@ -164,7 +164,7 @@ async fn document_of_a_project_never_means_an_object_of_another_scope() {
 async fn plan_and_apply_warn_before_they_act() {
     let lab = Lab::start(1, 2, 0).await;
     lab.create_image("tiny").await;
-    let shell = Shell::new(&lab);
+    let shell = Shell::new(&lab).accepting("scope");
     shell.ok("project create shop");
     shell.ok("vm-group create api -p shop --image tiny --min 1 --max 1");
     shell.ok("vm-group wait api -p shop");
@@ -175,13 +175,13 @@ async fn plan_and_apply_warn_before_they_act() {
 
     // An object, and a part of the warning about it. The second `apply` of each has no warning.
     for (object, warning) in [
-        ("credential, name: ci, spec: {role: admin}", "whole cluster"),
-        ("backup-policy, name: all, spec: {every: 1h}", "whole cluster"),
+        ("credential, name: ci, spec: {role: admin}", ""),
+        ("backup-policy, name: all, spec: {every: 1h}", ""),
         ("backup-policy, name: own, project: shop, spec: {every: 1h, labels: {a: b}}", ""),
         ("backup-policy, name: own, spec: {every: 2h}", ""),
         ("backup-policy, name: own, spec: {labels: {a: null}}", "own"),
-        ("vm, name: web, spec: {image: tiny, memory: 64M}", ""),
-        ("vm, name: web, spec: {vcpus: 2}", "web"),
+        ("vm, name: web, spec: {image: tiny, vcpus: 2, memory: 64M}", ""),
+        ("vm, name: web, spec: {vcpus: 1}", "web"),
         ("vm-group, name: api, spec: {template: {vcpus: 2}}", "api"),
     ] {
         shell.write("m.yaml", &format!("{{kind: {object}}}"));

@@ -3,7 +3,10 @@
 //! The transcripts in `released/` were recorded with that release's program. `< TEXT` writes the file `m.yaml`, `!` runs
 //! a command that only has to succeed, and `$` runs one whose output follows, indented.
 
-use crate::{harness::Lab, shell::Shell};
+use crate::{
+    harness::Lab,
+    shell::{Shell, captured},
+};
 
 /// Splits an output into its warnings and its other lines, which lose their durations.
 fn split_warnings<'a>(lines: impl Iterator<Item = &'a str>) -> (Vec<&'a str>, Vec<&'a str>) {
@@ -16,14 +19,20 @@ fn split_warnings<'a>(lines: impl Iterator<Item = &'a str>) -> (Vec<&'a str>, Ve
 
 /// Runs a transcript. The commands may print more warnings than it has.
 pub(crate) fn replay(shell: &Shell, transcript: &str) {
+    // The changelog's upgrade step for scripts of that release.
+    let run = |line: &str| {
+        captured(shell.command(line).env("NOVACRON_ACCEPT_LOSSES", "all").output().unwrap())
+    };
+
     let mut lines = transcript.lines().enumerate().peekable();
     while let Some((index, line)) = lines.next() {
         if let Some(text) = line.strip_prefix("< ") {
             shell.write("m.yaml", text);
         } else if let Some(command) = line.strip_prefix("! ") {
-            shell.ok(command);
+            let output = run(command);
+            assert_eq!(output.code, Some(0), "{command}: {}", output.err);
         } else if let Some(command) = line.strip_prefix("$ ") {
-            let output = shell.run(command);
+            let output = run(command);
             let mut printed = output.out + &output.err;
             if let Some(code) = output.code.filter(|code| *code != 0) {
                 printed += &format!("exit code {code}");

@@ -57,7 +57,10 @@ async fn images_and_limits_go_only_as_announced() {
     for (name, text) in [
         ("gold.yaml", "{kind: image, name: gold, project: shop}"),
         ("spare.yaml", "{kind: image, name: spare}"),
-        ("labels.yaml", "{kind: credential, name: ci, spec: {only: exec, labels: null}}"),
+        (
+            "labels.yaml",
+            "{kind: credential, name: ci, project: shop, spec: {only: exec, labels: null}}",
+        ),
         ("project.yaml", "{kind: credential, name: ci, project: null, spec: {role: admin}}"),
         ("db.yaml", "{kind: vm, name: db, project: shop, spec: {deletion_protection: false}}"),
         ("web.yaml", "{kind: vm-group, name: web, spec: {template: {vcpus: 2}}}"),
@@ -80,9 +83,10 @@ async fn images_and_limits_go_only_as_announced() {
     ]);
     shell.check(&[
         ("project update shop --vms 5", 0, ""),
-        ("project update shop --vms unlimited", 0, "project shop loses its quota of VMs"),
+        ("project update shop --vms unlimited", 1, "project shop loses its quota of VMs"),
         ("plan -f labels.yaml", 0, "`labels` of credential ci is null"),
-        ("plan -f project.yaml", 0, "`project` of credential ci is null"),
+        ("apply -f labels.yaml", 1, "`--accept-loss scope`"),
+        ("apply -f project.yaml", 2, "whole cluster"),
         ("apply -f db.yaml --no-losses", 1, "loses its deletion protection"),
         ("vm-group create web --image tiny --memory 64 --min 1 --max 1", 0, ""),
         ("vm-group wait web", 0, ""),

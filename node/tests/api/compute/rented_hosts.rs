@@ -96,7 +96,8 @@ async fn volume_holds_up_the_idle_return_until_it_is_purged() {
         ("volume create data --size 16M", 0, ""),
         ("vm attach erp data", 0, ""),
         ("vm detach erp data", 0, ""),
-        ("vm reboot cloud-1 -p rented-hosts --force", 0, "lose their power with it: 1"),
+        ("vm reboot cloud-1 -p rented-hosts --force", 1, "lose their power with it: 1"),
+        ("vm reboot cloud-1 -p rented-hosts --force --accept-loss power", 0, ""),
         ("vm migrate erp --to host-0001", 0, ""),
         ("setting set rented-host-idle-ms 1", 0, ""),
     ]);
@@ -133,7 +134,12 @@ async fn discarding_names_the_vms_that_lose_their_replica() {
             "has the machines of rented hosts",
         ),
         ("host return cloud-1 --discard-disks --dry-run", 0, "VM default/db loses its replica"),
-        ("host return cloud-1 --discard-disks", 0, "VM default/db loses its replica"),
+        ("host return cloud-1 --discard-disks", 1, "`--accept-loss replica`"),
+        (
+            "host return cloud-1 --discard-disks --accept-loss replica",
+            0,
+            "VM default/db loses its replica",
+        ),
     ]);
     nodes.stop().await;
     lab.cluster.stop().await;

@@ -254,7 +254,7 @@ async fn stalled_disks_miss_the_deadline_and_do_not_block_a_deletion() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn live_migration_from_a_qemu_that_loses_writes_has_a_warning() {
+async fn live_migration_from_a_qemu_that_loses_writes_must_be_accepted() {
     let cluster = Cluster::start(1, 2).await;
     cluster.run("host cordon TARGET");
     cluster.run("vm create on --image small");
@@ -271,7 +271,8 @@ async fn live_migration_from_a_qemu_that_loses_writes_has_a_warning() {
 
     assert!(warns("vm migrate on --dry-run"));
     assert!(!warns("vm migrate off"));
-    assert!(warns("host drain host-0001"));
+    cluster.shell.check(&[("host drain host-0001", 1, "`--accept-loss lost_writes`")]);
+    assert!(warns("host drain host-0001 --accept-loss lost_writes"));
     cluster.lab.cluster.stop().await;
 }
 

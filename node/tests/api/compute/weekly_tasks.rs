@@ -101,7 +101,12 @@ async fn stopped_vm_moves_with_its_volumes_and_snapshots() {
         ("vm move web --to-project none", 4, "none"),
         ("vm move web --to-project full", 1, "quota"),
         ("vm move web --to-project shop --access ci.json", 6, ""),
-        ("vm move web --to-project shop --name www", 0, "VM web moved to project shop"),
+        ("vm move web --to-project shop --name www", 1, "leaves its backups (1)"),
+        (
+            "vm move web --to-project shop --name www --accept-loss backups",
+            0,
+            "VM web moved to project shop",
+        ),
         ("vm get web", 4, ""),
         ("backup status -p shop", 0, "missing"),
         ("volume get data -p shop", 0, "www"),
@@ -129,11 +134,11 @@ async fn volume_of_a_vm_that_takes_no_backups_is_reported() {
 #[tokio::test(flavor = "multi_thread")]
 async fn invitation_gives_its_credential_once() {
     let (lab, shell) = start().await;
-    let link = shell.ok("credential create bob --role operator --invite").out;
+    let link = shell.ok("credential create bob --cluster --role operator --invite").out;
     let (_, invitation) = link.trim().split_once("/#invitation=").unwrap();
     shell.check(&[("credential list", 0, "INVITED UNTIL")]);
 
-    shell.ok("credential create visitor --invite --ttl 1h");
+    shell.ok("credential create visitor --cluster --invite --ttl 1h");
     let list = shell.ok("credential list -o json").out;
     let list: Vec<client::v1::Credential> = serde_json::from_str(&list).unwrap();
     let visitor = list.iter().find(|row| row.name == "visitor").unwrap();

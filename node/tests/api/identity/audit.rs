@@ -78,7 +78,7 @@ async fn changes_accesses_and_refusals_are_recorded_without_secrets() {
         ),
         (&list("--call getvm"), 0, "Vms/GetVm,default,web,user data,OK"),
         (&list("--call listvms -p default"), 0, "Vms/ListVms,default,-,user data,OK"),
-        (&list("--refused"), 0, "Projects/DeleteProject,-,default,-,PROJECT_IN_USE"),
+        (&list("--refused"), 0, "Projects/DeleteProject,default,-,-,PROJECT_IN_USE"),
         (&list("--refused"), 0, "Vms/StopVm,default,none,-,NOT_FOUND"),
         (
             &list("--by eve --since 1h"),

@@ -35,7 +35,7 @@ async fn start() -> (Lab, MockIssuer) {
     for (path, body) in [
         ("/v1/issuers", issuer),
         ("/v1/projects", json!({"name": "red"})),
-        ("/v1/members", member("group", "ops", "operator", "")),
+        ("/v1/members", member("group", "ops", "operator", "-")),
         ("/v1/members", member("group", "red-team", "admin", "red")),
         ("/v1/members", member("user", "7", "viewer", "default")),
     ] {

@@ -253,6 +253,7 @@ async fn budget_admits_a_vm_with_an_end_and_explains_why_another_waits() {
     let compared = ok(&admin, "ComparePrices", json!({"vcpus": 1, "memoryMib": 64})).await;
     assert_eq!(number(&compared["quotes"][0]["microsPerHour"]), 13_000, "{compared}");
 
+    admin.accept_losses(["scope".to_owned()]);
     ok(&admin, "UpdateProject", json!({"project": "default", "budget": {}})).await;
     until("the second machine", async || get_vm(&admin, "web").await.unwrap().phase == "running")
         .await;

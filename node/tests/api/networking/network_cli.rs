@@ -14,6 +14,8 @@ async fn networks_are_managed_with_commands_and_manifests() {
     lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     type_walk_through(&shell);
+
+    let shell = shell.accepting("firewall,scope");
     networks(&shell);
     firewalls(&shell);
     nics_and_ports(&shell);

@@ -50,6 +50,9 @@ async fn networks_are_managed_through_the_api() {
         ok(&admin, "CreateProject", json!({"name": name})).await;
     }
     let (blue, _) = lab.client_in("blue", "admin", "blue").await;
+    for client in [&admin, &blue] {
+        client.accept_losses(["firewall".to_owned(), "scope".to_owned()]);
+    }
     ok(&blue, "CreateNetwork", json!({"name": "lab", "prefix": "10.200.0.0/24"})).await;
     ok(&admin, "CreateNetwork", json!({"project": "red", "name": "back"})).await;
     create_vm(&blue, "db", db_spec()).await;

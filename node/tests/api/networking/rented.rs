@@ -125,7 +125,7 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
         ("network create vault --private", 0, ""),
         ("address pool set public --range 203.0.113.10-203.0.113.19", 0, ""),
         ("vm create db --image tiny --memory 64 --nic shop,bandwidth=10mbit --publish 5432 --label app=db", 0, ""),
-        ("address create front --pool public --vm db", 0, ""),
+        ("address create front --pool public --vm db --accept-loss firewall", 0, ""),
         ("vm create web --image tiny --memory 64 --nic shop --label app=web", 0, ""),
         ("vm create safe --image tiny --memory 64 --nic vault", 0, ""),
         ("vm create twice --image tiny --memory 64 --nic shop --nic vault", 0, ""),

@@ -242,7 +242,7 @@ fn deleted_store_names_its_protected_backups_and_can_be_added_at_once() {
     let ids = machine.column("backup list", "id");
     machine.ok(&format!("backup protect {}", ids[0]));
 
-    let warnings = machine.run("store delete nas").err;
+    let warnings = machine.run("store delete nas --accept-loss backups").err;
     assert!(warnings.contains("the protected ones (1) lose their protection"), "{warnings}");
     machine.ok(&format!("store create nas {url} --password-file password --existing"));
     assert_eq!(machine.column("backup list", "id"), ids);

@@ -70,8 +70,8 @@ async fn old_keys_open_nothing_after_a_rotation_and_clients_go_on() {
         ("secret init", 0, ""),
         ("image create tiny", 0, ""),
         ("vm create web --image tiny --memory 64", 0, ""),
-        ("credential create early --access-out early.json", 0, ""),
-        ("credential create late --access-out late.json", 0, ""),
+        ("credential create early --cluster --access-out early.json", 0, ""),
+        ("credential create late --cluster --access-out late.json", 0, ""),
         ("cluster rotate-ca --finish", 4, "not being rotated"),
         ("cluster transfer-leader n2", 0, ""),
     ]);

@@ -33,6 +33,9 @@ pub struct Check {
 }
 
 pub(super) async fn run(session: &Session, options: Check) -> Result<()> {
+    // It changes only what it has created, and is there to find out whether a migration damages its guest.
+    session.client.accept_losses([client::ALL_LOSSES.to_owned()]);
+
     if session.no_wait {
         bail!(Exit::Usage("the check waits for each step; leave out --async".to_owned()));
     }

@@ -13,6 +13,7 @@ use crate::{
         snapshot::{self, Temporary},
         vm,
     },
+    confirm::Question,
     exit::Exit,
     progress::TransferBar,
     source::{self, Source, foreign},
@@ -56,12 +57,16 @@ pub(super) async fn create(
             vm.phase
         );
     }
-    if spec.placement.is_some_and(|it| !it.countries.is_empty() || !it.attested.is_empty()) {
-        session
-            .confirm
-            .warn(&format!("any node may store the image, also where {origin} must not be"))
-            .await?;
+
+    // The disk must not leave its host for an image that the cluster would refuse.
+    let check =
+        v1::CreateImageRequest { mutation: session.mutation(true).await?, ..request.clone() };
+    let checked = call!(session, ImagesClient, create_image, check).await?;
+    if session.confirm.is_interactive() {
+        session.confirm_change(&checked, Question::IfLosses).await?;
     }
+    session.ensure_accepted(&checked.losses)?;
+
     let snapshot = Temporary::new(&vm.project, &vm.name, "image");
     let (raw, data_bytes) = snapshot.with(session, download(session, &snapshot)).await?;
 

@@ -42,6 +42,20 @@ impl RemoteFlags {
         };
         (options != v1::RemoteOptions::default()).then_some(options)
     }
+
+    /// Replaces the options that are given.
+    pub(in crate::command) fn apply_to(&self, options: &mut Option<v1::RemoteOptions>) {
+        let Some(given) = self.options() else { return };
+        let options = options.get_or_insert_default();
+
+        options.keep_seconds = given.keep_seconds.or(options.keep_seconds);
+        if !given.networks.is_empty() {
+            options.networks = given.networks;
+        }
+        if !given.pools.is_empty() {
+            options.pools = given.pools;
+        }
+    }
 }
 
 /// The options of `vm activate`.

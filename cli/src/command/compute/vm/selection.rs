@@ -57,7 +57,7 @@ impl Selecting {
             return Ok(self.project.resolve(session));
         }
 
-        let text = "-A needs a selector; `-l name:` selects all VMs";
+        let text = r#"-A needs a selector; `-l 'name:""'` selects all VMs"#;
         ensure!(self.has_selector(), Exit::Usage(text.to_owned()));
         let text = "-A conflicts with --project and NOVACRON_PROJECT; leave one of them out";
         ensure!(!self.project.is_chosen(), Exit::Usage(text.to_owned()));

@@ -36,6 +36,11 @@ impl Project {
         project.to_owned()
     }
 
+    /// The project that the option or its variable names.
+    pub(crate) fn chosen(&self) -> Option<&str> {
+        self.project.as_deref()
+    }
+
     /// Whether the option or its variable names a project.
     pub(super) const fn is_chosen(&self) -> bool {
         self.project.is_some()

@@ -109,6 +109,9 @@ fn selector(option: &str, texts: &[String]) -> Result<BTreeMap<String, String>, 
                 "{option}: {text:?} is not a label; use KEY=VALUE, TAG=true, or `{PROJECT}` alone for all VMs"
             ));
         };
+        if value.is_empty() {
+            return Err(format!("{option}: the label {key} has no value, so no VM would match"));
+        }
         if labels.insert(key.to_owned(), value.to_owned()).is_some_and(|other| other != value) {
             return Err(format!(
                 "{option}: no VM has two values of the label {key}; create a firewall for each"

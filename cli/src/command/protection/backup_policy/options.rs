@@ -1,16 +1,14 @@
 //! The options of `backup-policy set` and `update`.
 
 use anyhow::Result;
-use clap::{
-    Arg, Args,
-    builder::{NonEmptyStringValueParser, Resettable},
-};
+use clap::{Arg, Args, builder::NonEmptyStringValueParser};
 use client::v1;
 
 use crate::{
+    Session,
     exit::Exit,
     help::without_default,
-    spec::{change_selector, place::replace_names, read_selector, set},
+    spec::{change_selector, place::replace_names, replace_selector, set},
     unit::parse_bandwidth,
     when,
 };
@@ -20,14 +18,14 @@ use crate::{
 pub struct Policy {
     /// The name of the policy.
     pub(super) name: String,
-    /// Apply the policy to the VMs of this project. Default: all projects.
+    /// Apply the policy to the VMs of this project; `-` for all. Default: NOVACRON_PROJECT, or all.
     #[arg(short, long, value_name = "NAME")]
     project: Option<String>,
-    /// Apply the policy to VMs with this label; repeat for VMs that have all of them.
+    /// Apply the policy to VMs with this label; repeat for VMs that have all of them. `KEY-` removes an old one.
     #[arg(short, long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
-    /// The store for the backups.
-    #[arg(long, value_name = "STORE", required_unless_present_any = ["snapshots", "replica"], value_parser = NonEmptyStringValueParser::new())]
+    /// The store for the backups. A new policy needs this, --snapshots or --replica.
+    #[arg(long, value_name = "STORE", value_parser = NonEmptyStringValueParser::new())]
     store: Option<String>,
     /// Take snapshots instead of backups. They are lost with the VM's disks.
     #[arg(long, conflicts_with_all = ["store", "copy_to", "skip_disks", "bandwidth", "test_every"])]
@@ -82,9 +80,8 @@ pub struct Policy {
 /// Adapts the options to `backup-policy update`, which needs none of them and cannot change a policy's kind.
 pub(super) fn for_update(option: Arg) -> Arg {
     match option.get_id().as_str() {
-        "store" => option.required_unless_present(Resettable::Reset),
         "snapshots" | "replica" => option.hide(true),
-        "project" => option.help("Apply the policy to the VMs of this project. Empty for all projects"),
+        "project" => option.help("Apply the policy to the VMs of this project. `-` for all projects"),
         "labels" => option.help("Add a label that its VMs must have with `KEY=VALUE`, or remove one with `KEY-`; repeat for more"),
         _ => without_default(option),
     }
@@ -131,20 +128,36 @@ impl Keep {
 }
 
 impl Policy {
-    /// Returns a policy with the defaults for the options that are not given.
-    pub(super) fn into_policy(self) -> Result<v1::BackupPolicy> {
+    /// Returns the policy after `set`. Its labels replace the old ones. A policy that gets another kind keeps only its VMs
+    /// and its pause.
+    pub(super) fn into_policy(self, old: Option<v1::BackupPolicy>) -> Result<v1::BackupPolicy> {
         let (replica, every_seconds) = (self.replica, if self.replica { 60 } else { 86_400 });
-        let mut policy = v1::BackupPolicy { replica, every_seconds, ..Default::default() };
-        read_selector(&self.labels, &mut policy.labels)?;
+        let new = v1::BackupPolicy { replica, every_seconds, ..Default::default() };
+        let mut policy = match old {
+            Some(old) if !self.changes_kind(&old) => old,
+            Some(v1::BackupPolicy { project, labels, paused, .. }) => {
+                v1::BackupPolicy { project, labels, paused, ..new }
+            }
+            None if self.store.is_none() && !self.snapshots && !self.replica => {
+                let text = "a new policy needs --store, --snapshots or --replica";
+                return Err(Exit::Usage(text.to_owned()).into());
+            }
+            None => v1::BackupPolicy { project: Session::project_of_new(), ..new },
+        };
+
+        replace_selector(&self.labels, &mut policy.labels)?;
         Ok(self.apply_to(policy))
+    }
+
+    const fn changes_kind(&self, old: &v1::BackupPolicy) -> bool {
+        (self.replica && !old.replica)
+            || (self.snapshots && (old.replica || !old.store.is_empty()))
+            || (self.store.is_some() && old.store.is_empty())
     }
 
     /// Returns `old` with the options that are given.
     pub(super) fn into_update(self, mut old: v1::BackupPolicy) -> Result<v1::BackupPolicy> {
-        let changes_kind = (self.replica && !old.replica)
-            || (self.snapshots && (old.replica || !old.store.is_empty()))
-            || (self.store.is_some() && old.store.is_empty());
-        if changes_kind {
+        if self.changes_kind(&old) {
             let text = "a policy makes either backups, snapshots or replicas; add another one with `backup-policy set`";
             return Err(Exit::Usage(text.to_owned()).into());
         }

@@ -32,6 +32,7 @@ use raft_store::Consistency;
 use tonic::{Request, Response, Status};
 
 use super::hosts::host;
+use crate::api::visible::Effect;
 use crate::api::{
     Api, Reply,
     change::{etag, new_id, not_found},
@@ -56,6 +57,19 @@ impl Api {
         // After the timeout, the state machine says what is unfinished.
         let _ = tokio::time::timeout(TIMEOUT, applied).await;
         Ok(())
+    }
+}
+
+/// Accepts the losses that a migration's options ask for.
+fn accept_ordered_losses(message: &mut v1::MigrateVmRequest) {
+    let Some(cloud) = &message.cloud else { return };
+    let accepted = &mut message.mutation.get_or_insert_default().accept_losses;
+
+    if cloud.keep_nic == Some(false) {
+        accepted.push(Effect::LeftNetwork.what().to_owned());
+    }
+    if cloud.rent.as_ref().is_some_and(|rent| rent.price_max_micros_per_hour > 0) {
+        accepted.push(Effect::RaisedPrice.what().to_owned());
     }
 }
 
@@ -277,7 +291,8 @@ impl Vms for Api {
         }
     }
 
-    async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
+    async fn migrate_vm(&self, mut request: Request<v1::MigrateVmRequest>) -> Reply {
+        accept_ordered_losses(request.get_mut());
         let message = request.get_ref();
         let since = Revision::from_u64(message.mutation.as_ref().map_or(0, |it| it.since_revision));
         let view = self.store.read(Consistency::AtLeast(since)).await;

@@ -56,12 +56,13 @@ impl Credentials for Api {
                 return Err(convert::invalid("replaces_initial", rule));
             }
 
+            let project = if may_replace { convert::WHOLE_CLUSTER } else { &message.project };
             Ok(Command::Credential(CredentialCommand::Create {
                 credential: id,
                 name: name.clone(),
                 role,
                 only: only.clone(),
-                scope: view.scope(&message.project)?,
+                scope: view.chosen_scope(project)?,
                 secret_sha256: Digest::sha256(secret.as_bytes()),
                 expires_wall_ms,
                 is_invitation: message.invite,

@@ -34,6 +34,10 @@ impl Members for Api {
                 message;
             let member = member_key(view, project, issuer, [user, group])?;
             let (role, only) = convert::credential::read_rights(role, only, labels)?;
+            if view.members().all(|row| row.key != member) {
+                view.chosen_scope(project)?;
+            }
+
             let load = || {
                 convert::invalid(
                     "only",

@@ -102,9 +102,17 @@ impl Alerts for Api {
     }
 
     async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
-        self.change(request, |message, _, _| {
+        self.change(request, |message, view, _| {
             let silence =
                 message.what.clone().ok_or_else(|| convert::invalid("what", "is required"))?;
+
+            // An existing silence that loses its filters has a loss instead.
+            let is_new = view.full_state()?.silences.values().all(|row| row.name.as_str() != message.silence);
+            if is_new && [&silence.rule, &silence.project, &silence.of].iter().all(|filter| filter.is_empty()) {
+                let remedy = "is required without `rule` and `of`; `-` mutes all alerts (on the command line, --all)";
+                return Err(convert::invalid("what.project", remedy));
+            }
+
             let command = Command::Alert(convert::alert::read_silence(&message.silence, silence)?);
             let row = RowKey::Silence(convert::name("silence", &message.silence)?);
             conditional(command, row, (message.etag, message.create_only))

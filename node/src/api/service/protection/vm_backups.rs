@@ -149,6 +149,11 @@ fn read_target(
 ) -> Result<RestoreTarget, Rejected> {
     match (&message.new_vm, message.in_place, &message.attach) {
         (Some(new_vm), false, None) => read_new_vm(view, manifest, new_vm),
+        (None, true, None) if manifest.disks().is_empty() && !manifest.skipped.is_empty() => {
+            let problem =
+                "has no data, since its policy has skipped every disk; name an older backup";
+            Err(convert::invalid("backup", problem))
+        }
         (None, true, None) => Ok(RestoreTarget::InPlace),
         (None, false, Some(attach)) => Ok(RestoreTarget::Attach {
             vm: view.vm(&message.project, &attach.vm)?.id,

@@ -12,14 +12,20 @@ use domain::{
     vm::Vm,
     volume::Volume,
 };
-use proto::v1;
 
-use super::loss_of;
-use crate::api::visible::CallerView;
+use crate::api::visible::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
 
 impl CallerView {
     /// Returns the losses of the objects that go with a changed row. `kind` is that of the object which the call names.
-    pub(super) fn taken_along(&self, before: &State, change: &Change, kind: &str) -> Vec<v1::Loss> {
+    pub(super) fn taken_along(
+        &self,
+        before: &State,
+        change: &Change,
+        kind: &str,
+    ) -> Vec<Consequence> {
         if let Change::Vm(row) = change {
             let is_deleted = match row {
                 Row::Put(new) => new.deleting,
@@ -44,7 +50,7 @@ impl CallerView {
             && let Some(vm) = self.vm_by_id(old.vm)
         {
             let message = format!("VM {} loses its snapshot {} for good", vm.name, old.name);
-            return vec![loss_of(vm, "snapshots", message)];
+            return vec![about(vm, Effect::DeletedSnapshot, message)];
         }
 
         if let Change::BackupStore(Row::Put(new)) = change {
@@ -66,7 +72,7 @@ impl CallerView {
 }
 
 /// Describes a VM whose deletion was to keep its disks, and no longer does.
-fn lost_retention(after: &State, old: &Vm) -> Option<v1::Loss> {
+fn lost_retention(after: &State, old: &Vm) -> Option<Consequence> {
     let is_kept = after.vms.get(&old.id).is_some_and(|vm| vm.retention.is_some())
         || after.deleted_vms.get(&old.id).is_some_and(|row| row.can_be_undeleted());
 
@@ -74,10 +80,10 @@ fn lost_retention(after: &State, old: &Vm) -> Option<v1::Loss> {
         "VM {} is being deleted, and now loses its disks for good, also those in a pool",
         old.name
     );
-    (old.retention.is_some() && !is_kept).then(|| loss_of(old, "undelete", message))
+    (old.retention.is_some() && !is_kept).then(|| about(old, Effect::Purged, message))
 }
 
-fn with_vm(state: &State, vm: &Vm) -> Vec<v1::Loss> {
+fn with_vm(state: &State, vm: &Vm) -> Vec<Consequence> {
     let is_staying = |volume: &Volume| {
         volume.attached.is_some_and(|attachment| attachment.detach_change.is_none())
     };
@@ -95,37 +101,37 @@ fn with_vm(state: &State, vm: &Vm) -> Vec<v1::Loss> {
             "VM {} loses its disks for good, and cannot be undeleted, since its host {} is off",
             vm.name, host.name
         );
-        losses.push(loss_of(vm, "undelete", message));
+        losses.push(about(vm, Effect::Purged, message));
     }
     if state.snapshots_of(vm.id).any(|row| state.memory_of(row).is_some()) {
-        losses.push(loss_of(
+        losses.push(about(
             vm,
-            "snapshots",
+            Effect::DeletedSnapshot,
             format!("VM {} loses its saved memory for good", vm.name),
         ));
     }
     losses
 }
 
-fn of_volume(state: &State, volume: &Volume, vm: &Vm) -> v1::Loss {
+fn of_volume(state: &State, volume: &Volume, vm: &Vm) -> Consequence {
     if volume.delete_with_vm {
         let message = format!("volume {} is deleted with VM {}", volume.name, vm.name);
-        return loss_of(volume, "data", message);
+        return about(volume, Effect::DeletedVolume, message);
     }
 
     let mut message = format!("volume {} is detached from VM {}", volume.name, vm.name);
     if let Some(host) = state.host_of(vm).filter(|_| volume.pool.is_none()) {
         message += &format!(", and stays on host {}", host.name);
     }
-    loss_of(volume, "vm", message)
+    about(volume, Effect::Detached, message)
 }
 
-fn of_address(address: &Address, vm: &Vm) -> v1::Loss {
+fn of_address(address: &Address, vm: &Vm) -> Consequence {
     let message = format!("address {} no longer leads to VM {}", address.name, vm.name);
-    loss_of(address, "vm", message)
+    about(address, Effect::Detached, message)
 }
 
-fn with_store(state: &State, store: &BackupStore) -> Option<v1::Loss> {
+fn with_store(state: &State, store: &BackupStore) -> Option<Consequence> {
     let name = &store.name;
     let backups = || state.backups.values().filter(|backup| backup.copies.contains_key(name));
     let count = backups().count();
@@ -138,11 +144,11 @@ fn with_store(state: &State, store: &BackupStore) -> Option<v1::Loss> {
     if unprotected > 0 {
         message += &format!(", and the protected ones ({unprotected}) lose their protection");
     }
-    (count > 0).then(|| loss_of(store, "backups", message))
+    (count > 0).then(|| about(store, Effect::NoBackups, message))
 }
 
-fn with_provider(provider: &Provider) -> Option<v1::Loss> {
+fn with_provider(provider: &Provider) -> Option<Consequence> {
     let count: usize = provider.images.values().map(|images| images.len()).sum();
     let message = format!("provider {} loses its mapped images ({count})", provider.name);
-    (count > 0).then(|| loss_of(provider, "mapped_images", message))
+    (count > 0).then(|| about(provider, Effect::MappedImages, message))
 }

@@ -9,10 +9,11 @@ use domain::{
     schedule::Schedule,
     vm::{Vm, VmSpec},
 };
-use proto::v1;
 
-/// The API's word for a loss, and the sentence without its subject.
-type Loss = (&'static str, String);
+use crate::api::visible::effect::{Consequence, Effect};
+
+/// The kind of a loss, and the sentence without its subject.
+type Loss = (Effect, String);
 
 /// What a VM had before it was deleted.
 struct Former<'a> {
@@ -24,10 +25,26 @@ struct Former<'a> {
     volumes: Vec<&'a Name>,
 }
 
-pub(super) fn losses(before: &State, after: &State, vm: &Vm) -> Vec<v1::Loss> {
+pub(super) fn losses(before: &State, after: &State, vm: &Vm) -> Vec<Consequence> {
     let former = undeleted(before, vm).or_else(|| restored(after, vm));
     let missing = former.iter().flat_map(|former| missing(former, after, vm));
-    missing.chain(taken_name(after, vm)).map(|loss| super::vm_loss(vm, loss)).collect()
+    let exposure = former.as_ref().and_then(|_| exposure(after, vm));
+
+    let losses = missing.chain(exposure).chain(taken_name(after, vm));
+    losses.map(|loss| super::vm_loss(vm, loss)).collect()
+}
+
+/// Describes a VM that is back with a way in from outside, and no firewall. Nothing records whether it had one, and its
+/// firewalls may have been deleted since, or be in another project.
+fn exposure(state: &State, vm: &Vm) -> Option<Loss> {
+    let has_way_in = !vm.spec.publish.is_empty() || state.external_address_of(vm.id).is_some();
+    let is_exposed =
+        has_way_in && !vm.addresses.is_empty() && state.firewalls_of(vm).next().is_none();
+
+    is_exposed.then(|| {
+        let ways = super::open_ways(state, vm);
+        (Effect::Exposed, format!("is back without a firewall, and {ways}"))
+    })
 }
 
 /// Whether the members of a group answer to the VM's name.
@@ -40,7 +57,7 @@ pub(super) fn taken_name(state: &State, vm: &Vm) -> Option<Loss> {
     let Vm { name, project, .. } = vm;
     (!vm.addresses.is_empty() && has_name_of_group(state, vm)).then(|| {
         (
-            "dns_name",
+            Effect::DnsName,
             format!("gets no DNS name: {name}.{project}.internal leads to VM group {name}"),
         )
     })
@@ -65,7 +82,12 @@ fn restored<'a>(after: &'a State, vm: &Vm) -> Option<Former<'a>> {
     let is_test = after.backups.get(&manifest.id)?.test_vm().is_some_and(|(id, _)| id == vm.id);
     (!has_original && !is_test).then(|| Former {
         spec: &manifest.spec,
-        addresses: manifest.addresses.clone(),
+        // They belong to the networks of its old project.
+        addresses: if manifest.project == vm.project {
+            manifest.addresses.clone()
+        } else {
+            Vec::new()
+        },
         external_address: manifest.external_address.as_ref(),
         schedule: manifest.schedule.as_ref(),
         volumes: Vec::new(),
@@ -79,18 +101,19 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
         project if *project == Name::default_project() => String::new(),
         project => format!(" -p {project}"),
     };
-    let mut add = |what, thing: String, command: String| {
-        losses.push((what, format!("is back without {thing}; see `novacron {command}{project}`")));
+    let mut add = |effect, thing: String, command: String| {
+        losses
+            .push((effect, format!("is back without {thing}; see `novacron {command}{project}`")));
     };
     let ports: Vec<String> = former.spec.publish.iter().map(ToString::to_string).collect();
     for port in former.spec.publish.difference(&vm.spec.publish) {
         let command = format!("vm update {name} --publish {}", ports.join(","));
-        add("port", format!("its published port {port}"), command);
+        add(Effect::Port, format!("its published port {port}"), command);
     }
     let is_missing = |ipv4: &&Ipv4Addr| vm.addresses.iter().all(|nic| nic.ipv4 != **ipv4);
     for ipv4 in former.addresses.iter().filter(is_missing) {
         add(
-            "address",
+            Effect::Address,
             format!("its address {ipv4}"),
             format!("vm update {name} --nic NETWORK,address={ipv4}"),
         );
@@ -99,7 +122,7 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
         |spec: &VmSpec| Vec::from_iter(spec.nics.iter().flat_map(|it| it.allowed.clone()));
     for prefix in allowed(former.spec).iter().filter(|it| !allowed(&vm.spec).contains(it)) {
         add(
-            "address",
+            Effect::Address,
             format!("its allowed prefix {prefix}"),
             format!("vm update {name} --nic NETWORK,allow={prefix}"),
         );
@@ -107,7 +130,7 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
     let macs = vm.nic_macs();
     for mac in former.spec.nics.iter().filter_map(|nic| nic.mac).filter(|it| !macs.contains(it)) {
         add(
-            "address",
+            Effect::Address,
             format!("its MAC address {mac}"),
             format!("vm update {name} --nic NETWORK,mac={mac}"),
         );
@@ -116,7 +139,7 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
         former.external_address.filter(|_| state.external_address_of(vm.id).is_none())
     {
         add(
-            "external_address",
+            Effect::ExternalAddress,
             format!("its external address {address}"),
             format!("address update {address} --vm {name}"),
         );
@@ -124,14 +147,14 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
     if let Some(schedule) = former.schedule.filter(|_| vm.schedule.is_none()) {
         let zone = if schedule.time_zone.is_empty() { "UTC" } else { &schedule.time_zone };
         add(
-            "schedule",
+            Effect::NoSchedule,
             "its schedule".to_owned(),
             format!("vm schedule {name} \"{schedule}\" --time-zone {zone}"),
         );
     }
     if former.spec.deletion_protection && !vm.spec.deletion_protection {
         add(
-            "deletion_protection",
+            Effect::Deletable,
             "its deletion protection".to_owned(),
             format!("vm update {name} --deletion-protection true"),
         );
@@ -139,7 +162,7 @@ fn missing(former: &Former, state: &State, vm: &Vm) -> Vec<Loss> {
     for volume in
         former.volumes.iter().filter(|it| state.volumes_of(vm.id).all(|own| own.name != ***it))
     {
-        add("volume", format!("volume {volume}"), format!("vm attach {name} {volume}"));
+        add(Effect::NoVolume, format!("volume {volume}"), format!("vm attach {name} {volume}"));
     }
     losses
 }

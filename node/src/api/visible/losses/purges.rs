@@ -3,22 +3,26 @@
 use std::collections::BTreeSet;
 
 use domain::{State, disk::DiskOwner, event::Change, table::Row};
-use proto::v1;
 
-use super::{Run, key, loss_of};
-use crate::api::visible::{CallerView, warnings::about};
+use super::{Run, key};
+use crate::api::visible::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
 
 const NO_SPACE: &str = "its host or pool needs the space";
 
 impl CallerView {
-    /// Returns the purges as losses. Corrects the warnings of `outcome` that promise an undelete in vain.
+    /// Returns the purges as losses. Corrects the warnings in `found` that promise an undelete in vain. `named` is the
+    /// id of the object that the call names.
     pub(super) fn purges(
         &self,
         before: &State,
         changes: &[Change],
-        outcome: &mut v1::Outcome,
+        named: &str,
+        found: &mut [Consequence],
         run: Run,
-    ) -> Vec<v1::Loss> {
+    ) -> Vec<Consequence> {
         let mut later = self.clone();
         let mut changed: BTreeSet<_> = changes.iter().filter_map(kept_owner).collect();
 
@@ -32,7 +36,7 @@ impl CallerView {
         }
 
         let after = later.state();
-        let purged = changed.into_iter().filter(|owner| is_purged(after, *owner, &outcome.object));
+        let purged = changed.into_iter().filter(|owner| is_purged(after, *owner, named));
         let mut losses: Vec<_> =
             purged.filter_map(|owner| self.purge_loss(before, owner)).collect();
 
@@ -44,26 +48,27 @@ impl CallerView {
         let due = BTreeSet::from_iter(before.purges_for_space());
         for owner in after.purges_for_space().into_iter().filter(|owner| !due.contains(owner)) {
             if let Some(loss) = self.purge_loss(before, owner) {
-                losses.push(v1::Loss { message: format!("{}: {NO_SPACE}", loss.message), ..loss });
+                losses
+                    .push(Consequence { message: format!("{}: {NO_SPACE}", loss.message), ..loss });
             } else {
-                withdraw_promise(before, owner, &mut outcome.warnings);
+                withdraw_promise(before, owner, found);
             }
         }
         losses
     }
 
     /// Returns the loss of a purge, if the caller could undelete the VM or volume before.
-    fn purge_loss(&self, before: &State, owner: DiskOwner) -> Option<v1::Loss> {
+    fn purge_loss(&self, before: &State, owner: DiskOwner) -> Option<Consequence> {
         match owner {
             DiskOwner::Vm(id) => {
                 let old = &**before.deleted_vms.get(&id).filter(|row| row.can_be_undeleted())?;
                 let message = format!("deleted VM {} can no longer be undeleted", old.vm.name);
-                self.sees_row(old).then(|| loss_of(old, "undelete", message))
+                self.sees_row(old).then(|| about(old, Effect::Purged, message))
             }
             DiskOwner::Volume(id) => {
                 let old = &**before.volumes.get(&id).filter(|row| row.can_be_undeleted())?;
                 let message = format!("deleted volume {} can no longer be undeleted", old.name);
-                self.sees_row(old).then(|| loss_of(old, "undelete", message))
+                self.sees_row(old).then(|| about(old, Effect::Purged, message))
             }
         }
     }
@@ -99,20 +104,24 @@ fn is_purged(state: &State, owner: DiskOwner, named: &str) -> bool {
 }
 
 /// Replaces the warning that a deletion keeps the disks of a VM or volume.
-fn withdraw_promise(before: &State, owner: DiskOwner, warnings: &mut [v1::Warning]) {
+fn withdraw_promise(before: &State, owner: DiskOwner, warnings: &mut [Consequence]) {
     let purge = match owner {
         DiskOwner::Vm(id) => before.vms.get(&id).map(|vm| {
-            about(&**vm, "purge", format!("VM {} loses its disks for good: {NO_SPACE}", vm.name))
+            about(
+                &**vm,
+                Effect::Purge,
+                format!("VM {} loses its disks for good: {NO_SPACE}", vm.name),
+            )
         }),
         DiskOwner::Volume(id) => before.volumes.get(&id).map(|row| {
             let message = format!("volume {} loses its data for good: {NO_SPACE}", row.name);
-            about(&**row, "purge", message)
+            about(&**row, Effect::Purge, message)
         }),
     };
     let Some(purge) = purge else { return };
 
     let promise = warnings.iter_mut().find(|warning| {
-        warning.what == "disks" && warning.kind == purge.kind && warning.name == purge.name
+        warning.effect == Effect::Disks && warning.kind == purge.kind && warning.name == purge.name
     });
     if let Some(promise) = promise {
         *promise = purge;

@@ -9,24 +9,18 @@ use domain::{
     table::{Resource, Row},
     vm::Vm,
 };
-use proto::v1;
 
-use super::loss_of;
-use crate::api::visible::CallerView;
+use crate::api::visible::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
+
+/// The effect of deleting them earlier, and their noun.
+const BACKUPS: (Effect, &str) = (Effect::Expired, "backups");
+const SNAPSHOTS: (Effect, &str) = (Effect::DeletedSnapshot, "snapshots");
 
 impl CallerView {
-    /// Returns the loss of a policy that leaves more disks out of its backups.
-    pub(super) fn skipped_disks(&self, before: &State, change: &Change) -> Option<v1::Loss> {
-        let Change::BackupPolicy(Row::Put(new)) = change else { return None };
-        let old = before.backup_policies.get(&new.name).filter(|_| self.sees_row(&**new))?;
-
-        let skipped = new.rules.skip_disks.difference(&old.rules.skip_disks);
-        let names = skipped.map(ToString::to_string).collect::<Vec<_>>().join(", ");
-        let message = format!("backup policy {} no longer backs up these disks: {names}", new.name);
-        (!names.is_empty()).then(|| loss_of(&**new, "backups", message))
-    }
-
-    pub(super) fn retention_loss(&self, before: &State, change: &Change) -> Option<v1::Loss> {
+    pub(super) fn retention_loss(&self, before: &State, change: &Change) -> Option<Consequence> {
         if let Change::BackupStore(Row::Put(new)) = change {
             let old = before.backup_stores.get(&new.name).filter(|_| self.sees_row(&**new))?;
             if !old.allows_deletions() && new.allows_deletions() {
@@ -50,35 +44,45 @@ impl CallerView {
             return newly_expired(before, self.state(), &**new);
         }
 
-        let what = if old.rules.store.is_some() { "backups" } else { "snapshots" };
+        let (effect, what) = if old.rules.store.is_some() { BACKUPS } else { SNAPSHOTS };
         let limits = limits.join(", ");
         let delay = if new.former.is_some() { "; this begins in a day" } else { "" };
         let message = format!(
             "backup policy {} deletes the {what} that it no longer keeps: {limits}{delay}",
             new.name
         );
-        Some(loss_of(&**new, what, message))
+        Some(about(&**new, effect, message))
     }
 }
 
-/// Returns the losses of a VM whose policy is paused, or that a weaker policy takes over. Each has the API's word, and
-/// the sentence without its subject.
+/// Returns the losses of a VM that gets less from its policies, whether one has changed or another has taken over. Each
+/// has its kind, and the sentence without its subject.
 pub(super) fn weaker_policies(
     (before, old): (&State, &Vm),
     (after, new): (&State, &Vm),
-) -> Vec<(&'static str, String)> {
+) -> Vec<(Effect, String)> {
     if old.keeps_no_data(before) || new.keeps_no_data(after) {
         return Vec::new();
     }
 
     let policies = [
-        ("backups", before.backup_policy_of(old).zip(after.backup_policy_of(new))),
-        ("snapshots", before.snapshot_policy_of(old).zip(after.snapshot_policy_of(new))),
+        (Effect::NoBackups, "backups", before.backup_policy_of(old), after.backup_policy_of(new)),
+        (
+            Effect::NoSnapshots,
+            "snapshots",
+            before.snapshot_policy_of(old),
+            after.snapshot_policy_of(new),
+        ),
+        (
+            Effect::NoReplica,
+            "updates of its replica",
+            before.replica_policy_of(old),
+            after.replica_policy_of(new),
+        ),
     ];
-    let losses = policies.into_iter().filter_map(|(what, policies)| {
-        let (old, new) = policies?;
-        Some((what, weakening(old, new, what)?))
-    });
+    let losses = policies
+        .into_iter()
+        .filter_map(|(effect, what, old, new)| Some((effect, weakening(old?, new?, what)?)));
     losses.collect()
 }
 
@@ -86,31 +90,44 @@ fn weakening(old: &BackupPolicy, new: &BackupPolicy, what: &str) -> Option<Strin
     if new.rules.paused && !old.rules.paused {
         return Some(format!("gets no {what} while backup policy {} is paused", new.name));
     }
-    // A policy's own lower limits are its loss.
-    if old.name == new.name {
-        return None;
-    }
 
-    let mut limits = lower_limits(&old.rules, &new.rules);
-    if new.rules.every_s > old.rules.every_s {
+    let mut limits = lower_coverage(&old.rules, &new.rules);
+    let change = if old.name == new.name {
+        // Its own lower retention is the policy's loss, and can be undone for a day.
+        format!("gets fewer {what} from backup policy {}", new.name)
+    } else {
+        limits.splice(..0, lower_limits(&old.rules, &new.rules));
+        format!("changes from backup policy {} to {}, with fewer {what}", old.name, new.name)
+    };
+    (!limits.is_empty()).then(|| format!("{change}: {}", limits.join(", ")))
+}
+
+/// Describes what the new rules no longer copy.
+fn lower_coverage(old: &Rules, new: &Rules) -> Vec<String> {
+    let mut limits = Vec::new();
+    if new.every_s > old.every_s {
         limits.push("a longer interval".to_owned());
     }
+    if let Some(store) = old.copy_to.as_ref().filter(|_| new.copy_to.is_none()) {
+        limits.push(format!("no copy in store {store}"));
+    }
 
-    let change = format!("changes from backup policy {} to {}", old.name, new.name);
-    (!limits.is_empty()).then(|| format!("{change}, with fewer {what}: {}", limits.join(", ")))
+    let skipped = new.skip_disks.difference(&old.skip_disks);
+    limits.extend(skipped.map(|disk| format!("none of disk {disk}")));
+    limits
 }
 
 /// Counts what expires only because `row` has changed, as after the end of a pause or in another time zone.
-fn newly_expired<R: Resource>(before: &State, after: &State, row: &R) -> Option<v1::Loss> {
+fn newly_expired<R: Resource>(before: &State, after: &State, row: &R) -> Option<Consequence> {
     let counts = [
-        ("backups", count_new(before.expired_backups(), &after.expired_backups())),
-        ("snapshots", count_new(before.expired_snapshots(), &after.expired_snapshots())),
+        (BACKUPS, count_new(before.expired_backups(), &after.expired_backups())),
+        (SNAPSHOTS, count_new(before.expired_snapshots(), &after.expired_snapshots())),
     ];
-    let (what, count) = counts.into_iter().find(|(_, count)| *count > 0)?;
+    let ((effect, what), count) = counts.into_iter().find(|(_, count)| *count > 0)?;
 
     let message =
         format!("{} {} deletes the {what} that are no longer kept ({count})", R::KIND, row.name());
-    Some(loss_of(row, what, message))
+    Some(about(row, effect, message))
 }
 
 fn count_new<K: Ord>(old: Vec<K>, new: &[K]) -> usize {

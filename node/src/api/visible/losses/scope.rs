@@ -6,14 +6,15 @@ use domain::{
     label::{self, Labels},
     member::Member,
     name::Name,
-    network::FirewallSpec,
+    network::{Firewall, FirewallSpec},
     project::Project,
-    table::Row,
+    table::{Resource, Row},
 };
-use proto::v1;
 
-use super::loss_of;
-use crate::api::visible::CallerView;
+use crate::api::visible::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
 
 /// The VMs of a project, or of all, that have certain labels.
 #[derive(Clone, Copy)]
@@ -21,7 +22,7 @@ struct Selection<'a>(Option<&'a Name>, &'a Labels);
 
 impl CallerView {
     /// Returns the loss of a changed row whose scope has changed for the worse.
-    pub(super) fn scope_loss(&self, before: &State, change: &Change) -> Option<v1::Loss> {
+    pub(super) fn scope_loss(&self, before: &State, change: &Change) -> Option<Consequence> {
         if let Change::BackupPolicy(Row::Put(new)) = change {
             self.compare(before, &**new, |old, new| {
                 let old = Selection(old.project.as_ref(), &old.labels);
@@ -51,7 +52,14 @@ impl CallerView {
                 })
             })
         } else if let Change::Firewall(Row::Put(new)) = change {
-            self.compare(before, &**new, |old, new| firewall_widening(&old.spec, &new.spec))
+            let widened =
+                self.compare(before, &**new, |old, new| firewall_widening(&old.spec, &new.spec));
+            widened.or_else(|| new_open_firewall(before, new))
+        } else if let Change::Provider(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| {
+                let is_lost = old.budget_micros.is_some() && new.budget_micros.is_none();
+                is_lost.then(|| "loses its budget".to_owned())
+            })
         } else if let Change::Member(Row::Put(new)) = change {
             self.compare(before, &**new, member_widening)
         } else if let Change::Project(Row::Put(new)) = change {
@@ -67,10 +75,10 @@ impl CallerView {
         before: &State,
         new: &R,
         predicate: fn(&R, &R) -> Option<String>,
-    ) -> Option<v1::Loss> {
+    ) -> Option<Consequence> {
         let old = R::table(before).get(&new.key()).filter(|_| self.sees_row(new))?;
         let message = format!("{} {} {}", R::KIND, new.name(), predicate(old, new)?);
-        Some(loss_of(new, "scope", message))
+        Some(about(new, Effect::Widened, message))
     }
 }
 
@@ -111,11 +119,32 @@ impl std::fmt::Display for Selection<'_> {
     }
 }
 
+fn accepts_every_source(spec: &FirewallSpec) -> bool {
+    (spec.from.is_none() && spec.from_prefixes.is_empty())
+        || spec.from_prefixes.iter().any(|prefix| prefix.length() == 0)
+}
+
+fn opens_all_ports(spec: &FirewallSpec) -> bool {
+    spec.ports.is_empty()
+        || spec.ports.iter().any(|ports| (ports.first, ports.last) == (1, u16::MAX))
+}
+
+/// Firewalls add up, so one that accepts everything undoes all others of its VMs.
+fn new_open_firewall(before: &State, new: &Firewall) -> Option<Consequence> {
+    let is_open = accepts_every_source(&new.spec) && opens_all_ports(&new.spec);
+    if !is_open || before.firewalls.contains_key(&new.key()) {
+        return None;
+    }
+
+    let vms = Selection(None, &new.spec.to);
+    let message = format!("firewall {} opens all ports of {vms} to every source", new.name);
+    Some(about(new, Effect::Widened, message))
+}
+
 fn firewall_widening(old: &FirewallSpec, new: &FirewallSpec) -> Option<String> {
-    let accepts_all = |spec: &FirewallSpec| spec.from.is_none() && spec.from_prefixes.is_empty();
     let mut changes = Vec::new();
 
-    if accepts_all(new) && !accepts_all(old) {
+    if accepts_every_source(new) && !accepts_every_source(old) {
         changes.push("accepts every source".to_owned());
     }
     if let Some((old, new)) = old.from.as_ref().zip(new.from.as_ref())
@@ -123,7 +152,7 @@ fn firewall_widening(old: &FirewallSpec, new: &FirewallSpec) -> Option<String> {
     {
         changes.push(format!("lets in {}", Selection(None, new)));
     }
-    if new.ports.is_empty() && !old.ports.is_empty() {
+    if opens_all_ports(new) && !opens_all_ports(old) {
         changes.push("opens all ports".to_owned());
     }
     changes.extend(Selection(None, &old.to).widening(Selection(None, &new.to)));

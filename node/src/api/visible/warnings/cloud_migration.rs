@@ -10,17 +10,20 @@ use domain::{
     table::Row,
     vm::Vm,
 };
-use proto::{convert::format_time, v1};
+use proto::convert::format_time;
 
-use super::{about, project_option};
-use crate::api::visible::CallerView;
+use super::project_option;
+use crate::api::visible::{
+    CallerView,
+    effect::{Consequence, Effect, about},
+};
 
 impl CallerView {
     pub(super) fn migration_warnings(
         &self,
         before: &State,
         row: &Row<CloudMigration>,
-    ) -> Vec<v1::Warning> {
+    ) -> Vec<Consequence> {
         let warnings = match row {
             Row::Put(new) => match before.cloud_migrations.get(&new.id) {
                 Some(old) => vec![self.kept_for_ever(old, new)],
@@ -31,22 +34,25 @@ impl CallerView {
         warnings.into_iter().flatten().collect()
     }
 
-    fn beginning(&self, row: &CloudMigration) -> Vec<Option<v1::Warning>> {
+    fn beginning(&self, row: &CloudMigration) -> Vec<Option<Consequence>> {
         let Some(vm) = self.vm_by_id(row.source) else { return Vec::new() };
-        vec![left_networks(vm, row), raised_limit(vm, row)]
+
+        let mut warnings = vec![left_networks(vm, row), raised_limit(vm, row)];
+        warnings.extend(left_policies(self.state(), vm, row));
+        warnings
     }
 
-    fn kept_for_ever(&self, old: &CloudMigration, new: &CloudMigration) -> Option<v1::Warning> {
+    fn kept_for_ever(&self, old: &CloudMigration, new: &CloudMigration) -> Option<Consequence> {
         let Step::Keep(kept, KEPT_FOR_EVER) = new.step else { return None };
         let vm = self.vm_by_id(kept).filter(|_| old.step != new.step)?;
 
         let message =
             format!("VM {} has a newer disk of the guest; {}", vm.name, fate(self.state(), vm));
-        Some(about(vm, "kept_disks", message))
+        Some(about(vm, Effect::KeptDisks, message))
     }
 
     /// Names the VMs that outlive their `--keep`, because this deleted VM has replaced them.
-    pub(super) fn last_copies(&self, before: &State, deleted: &Vm) -> Vec<v1::Warning> {
+    pub(super) fn last_copies(&self, before: &State, deleted: &Vm) -> Vec<Consequence> {
         let after = self.state();
         let is_orphaned = |row: &CloudMigration| {
             before.successor(row).is_some_and(|it| it.id == deleted.id)
@@ -59,13 +65,13 @@ impl CallerView {
             let vm = self.vm_by_id(kept).filter(|vm| !vm.deleting)?;
             let message =
                 format!("VM {} has an older disk of the guest; {}", vm.name, fate(after, vm));
-            Some(about(vm, "kept_disks", message))
+            Some(about(vm, Effect::KeptDisks, message))
         });
         warnings.collect()
     }
 
     /// The NIC returns to an activated VM, but the name and what the successor has got since do not.
-    fn activation(&self, before: &State, id: OperationId) -> Option<Vec<Option<v1::Warning>>> {
+    fn activation(&self, before: &State, id: OperationId) -> Option<Vec<Option<Consequence>>> {
         let row = before.cloud_migrations.get(&id)?;
         let Step::Keep(kept, _) = row.step else { return None };
         let vm = self.vm_by_id(kept).filter(|vm| vm.passive().is_none() && !vm.deleting)?;
@@ -73,7 +79,8 @@ impl CallerView {
         let successor = before.successor(row).map(|it| &**it);
 
         let end = vm.expires_wall_ms().map(format_time);
-        let end = end.map(|end| about(vm, "expiry", format!("VM {} is deleted at {end}", vm.name)));
+        let end =
+            end.map(|end| about(vm, Effect::Expiry, format!("VM {} is deleted at {end}", vm.name)));
         let nics = row.nic.as_deref().cloned().into_iter();
         let nics = nics
             .chain(successor.filter(|_| row.nic.is_some()).and_then(|it| before.movable_nic(it)));
@@ -100,7 +107,7 @@ fn fate(state: &State, vm: &Vm) -> String {
 }
 
 /// Says what stays with the successor, or ends there. `state` is that before the activation.
-fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Warning>; 5] {
+fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<Consequence>; 5] {
     let name = &successor.name;
     let activated = &vm.name;
     let instance = state.instance_of(successor.id);
@@ -112,17 +119,17 @@ fn left_with_successor(state: &State, successor: &Vm, vm: &Vm) -> [Option<v1::Wa
     let has_other_labels = successor.spec.labels != vm.spec.labels;
     let schedule = successor.schedule.as_ref().map(|it| &it.schedule);
 
-    let warn = |applies: bool, what, message| applies.then(|| about(vm, what, message));
+    let warn = |applies: bool, effect, message| applies.then(|| about(vm, effect, message));
     [
-        warn(may_run, "unprotected", format!(
+        warn(may_run, Effect::MayRunTwice, format!(
             "VM {name} is unreachable and may still run; it is stopped once it is back. Check that it is off before you start VM {activated}"
         )),
-        warn(has_cost_or_end, "kept_disks", format!("VM {name} has the newest disk of the guest; {}", fate(state, successor))),
-        warn(is_exposed, "unprotected", format!("VM {activated} lacks the deletion protection of VM {name}")),
-        warn(has_other_labels, "unprotected", format!(
+        warn(has_cost_or_end, Effect::KeptDisks, format!("VM {name} has the newest disk of the guest; {}", fate(state, successor))),
+        warn(is_exposed, Effect::LacksProtection, format!("VM {activated} lacks the deletion protection of VM {name}")),
+        warn(has_other_labels, Effect::LacksProtection, format!(
             "VM {activated} has other labels than VM {name}, so other firewalls and backup policies may apply"
         )),
-        schedule.map(|schedule| about(vm, "schedule", format!(
+        schedule.map(|schedule| about(vm, Effect::Schedule, format!(
             "VM {name} loses its schedule `{schedule}`, which would start the guest twice; give it to VM {activated} if you want it"
         ))),
     ]
@@ -133,7 +140,7 @@ fn lost_name(
     vm: &Vm,
     row: &CloudMigration,
     successor: Option<&Vm>,
-) -> Option<v1::Warning> {
+) -> Option<Consequence> {
     row.nic.as_ref()?;
 
     // Another VM may have taken the name that the guest had.
@@ -147,10 +154,10 @@ fn lost_name(
     };
     let message =
         format!("{name}.{}.internal does not lead to VM {}; {remedy}", vm.project, vm.name);
-    Some(about(vm, "network", message))
+    Some(about(vm, Effect::Unreachable, message))
 }
 
-fn lost_ways_in(state: &State, vm: &Vm, former: &BTreeSet<String>) -> Option<v1::Warning> {
+fn lost_ways_in(state: &State, vm: &Vm, former: &BTreeSet<String>) -> Option<Consequence> {
     let present = state.movable_nic(vm)?.ways_in();
     let lost: Vec<_> = former.difference(&present).cloned().collect();
 
@@ -159,21 +166,37 @@ fn lost_ways_in(state: &State, vm: &Vm, former: &BTreeSet<String>) -> Option<v1:
         vm.name,
         lost.join(" and ")
     );
-    (!lost.is_empty()).then(|| about(vm, "network", message))
+    (!lost.is_empty()).then(|| about(vm, Effect::Unreachable, message))
 }
 
-fn left_networks(vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+fn left_networks(vm: &Vm, row: &CloudMigration) -> Option<Consequence> {
     let networks = vm.spec.named_networks().collect::<Vec<_>>().join(" and ");
     let leaves = !networks.is_empty() && !row.options.keeps_nic && !row.options.is_test;
 
     let message = format!(
-        "VM {} leaves network {networks}, and loses its address and published ports; --keep-nic keeps them",
+        "VM {} leaves network {networks}, and loses its address, firewalls and published ports; --keep-nic keeps them",
         vm.name
     );
-    leaves.then(|| about(vm, "network", message))
+    leaves.then(|| about(vm, Effect::LeftNetwork, message))
 }
 
-fn raised_limit(vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
+/// No policy can read the disks of a rented machine.
+fn left_policies(state: &State, vm: &Vm, row: &CloudMigration) -> [Option<Consequence>; 3] {
+    let is_rented = state.host_of(vm).is_some_and(|host| host.zone().is_some());
+    let leaves = row.options.to.rent().is_some() && !row.options.is_test && !is_rented;
+
+    let policies = [
+        (Effect::NoBackups, "backups", state.backup_policy_of(vm)),
+        (Effect::NoSnapshots, "scheduled snapshots", state.snapshot_policy_of(vm)),
+        (Effect::NoReplica, "replica", state.replica_policy_of(vm)),
+    ];
+    policies.map(|(effect, what, policy)| {
+        policy.filter(|_| leaves && !vm.keeps_no_data(state))?;
+        Some(about(vm, effect, format!("VM {} gets no {what} in a cloud", vm.name)))
+    })
+}
+
+fn raised_limit(vm: &Vm, row: &CloudMigration) -> Option<Consequence> {
     let old = vm.spec.rent.as_ref()?.price_max_micros_per_hour;
     let new = row.options.to.rent()?.price_max_micros_per_hour;
 
@@ -182,5 +205,5 @@ fn raised_limit(vm: &Vm, row: &CloudMigration) -> Option<v1::Warning> {
         "the price limit of VM {} rises from {from} to {to}; --rent {from} keeps it",
         vm.name
     );
-    (new > old).then(|| about(vm, "price_limit", message))
+    (new > old).then(|| about(vm, Effect::RaisedPrice, message))
 }

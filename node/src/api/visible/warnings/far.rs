@@ -1,12 +1,11 @@
 //! Warnings about the work that a far node stops taking.
 
 use domain::{State, node::Node};
-use proto::v1;
 
-use super::about;
+use crate::api::visible::effect::{Consequence, Effect, about};
 
 /// Names the replicas and the published ports that a node's hosts have had, and lose with this change.
-pub(super) fn lost_work(before: &State, new: &Node) -> Vec<v1::Warning> {
+pub(super) fn lost_work(before: &State, new: &Node) -> Vec<Consequence> {
     let (Some(old), Some(far)) = (before.nodes.get(&new.id), &new.far) else { return Vec::new() };
     let name = &new.name;
 
@@ -26,6 +25,9 @@ pub(super) fn lost_work(before: &State, new: &Node) -> Vec<v1::Warning> {
     let ports =
         format!("published ports close on the addresses of node {name}; --ports keeps them");
 
-    let replicas = loses_replicas.then(|| about(new, "unprotected", replicas));
-    replicas.into_iter().chain(loses_ports.then(|| about(new, "network", ports))).collect()
+    let replicas = loses_replicas.then(|| about(new, Effect::NoReplica, replicas));
+    replicas
+        .into_iter()
+        .chain(loses_ports.then(|| about(new, Effect::Unreachable, ports)))
+        .collect()
 }

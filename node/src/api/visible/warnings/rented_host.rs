@@ -8,11 +8,10 @@ use domain::{
     rented_host::{RentedHost, Step},
     vm::Vm,
 };
-use proto::v1;
 
-use super::about;
+use crate::api::visible::effect::{Consequence, Effect, about};
 
-pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Vec<v1::Warning> {
+pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Vec<Consequence> {
     let Some(old) = before.rented_hosts.get(&new.vm) else {
         return Vec::from_iter(price(after, new));
     };
@@ -29,13 +28,13 @@ pub(super) fn of_change(before: &State, after: &State, new: &RentedHost) -> Vec<
     );
     let replicas = host.into_iter().flat_map(|host| before.replicas_on(host.id));
     let vms = replicas.filter_map(|replica| before.vms.get(&replica.vm));
-    [about(new, "purge", message)]
+    [about(new, Effect::Purge, message)]
         .into_iter()
         .chain(vms.map(|vm| lost_replica(before, vm)))
         .collect()
 }
 
-fn lost_replica(state: &State, vm: &Vm) -> v1::Warning {
+fn lost_replica(state: &State, vm: &Vm) -> Consequence {
     let mut message = format!("VM {}/{} loses its replica", vm.project, vm.name);
     if let Some(lost) = state.host_of(vm).filter(|host| !host.is_reachable()) {
         message = format!(
@@ -44,19 +43,19 @@ fn lost_replica(state: &State, vm: &Vm) -> v1::Warning {
             lost.name
         );
     }
-    about(vm, "replica", message)
+    about(vm, Effect::NoReplica, message)
 }
 
-pub(super) fn reset(before: &State, new: &Operation) -> Option<v1::Warning> {
+pub(super) fn reset(before: &State, new: &Operation) -> Option<Consequence> {
     let is_reset = new.kind == Kind::Reboot && !before.operations.contains_key(&new.id);
     let row = before.rented_hosts.get(&new.vm()?).filter(|_| is_reset)?;
     let count = before.instances_on(before.host_in(row)?.id).count();
 
     let message = format!("the VMs of host {} lose their power with it: {count}", row.name);
-    (count > 0).then(|| about(&**row, "vms", message))
+    (count > 0).then(|| about(&**row, Effect::PowerCut, message))
 }
 
-pub(super) fn new_trust(before: &State, new: &Provider) -> Option<v1::Warning> {
+pub(super) fn new_trust(before: &State, new: &Provider) -> Option<Consequence> {
     let is_new =
         new.trusts_hosts && before.providers.get(&new.id).is_some_and(|old| !old.trusts_hosts);
     let message = format!(
@@ -64,10 +63,10 @@ pub(super) fn new_trust(before: &State, new: &Provider) -> Option<v1::Warning> {
          at provider {} owns the cluster, and can read its backups; use an account that nobody else has",
         new.name
     );
-    is_new.then(|| about(new, "unprotected", message))
+    is_new.then(|| about(new, Effect::Unprotected, message))
 }
 
-fn price(state: &State, row: &RentedHost) -> Option<v1::Warning> {
+fn price(state: &State, row: &RentedHost) -> Option<Consequence> {
     let vm = state.vms.get(&row.vm)?;
     let (zone, rental) = state.cheapest_machine(vm).ok()?;
     let total = state.planned_micros_per_hour(vm, zone)?;
@@ -91,5 +90,5 @@ fn price(state: &State, row: &RentedHost) -> Option<v1::Warning> {
     if let Some(unused) = others.find(|it| is_empty(it)) {
         message = format!("{message}. Host {} is rented already, and has no VM", unused.name);
     }
-    Some(about(row, "price_limit", message))
+    Some(about(row, Effect::Price, message))
 }

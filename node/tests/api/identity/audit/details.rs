@@ -29,7 +29,11 @@ async fn records_name_objects_and_fields_but_no_free_text() {
         ("vm attach web data", "data", "attached.vm=web"),
         ("vm rename db people", "people", "name=db->people"),
         ("vm delete people --yes", "people", "deleting=false->true"),
-        ("credential create boss --role admin", "boss", "created credential boss (role=admin"),
+        (
+            "credential create boss --cluster --role admin",
+            "boss",
+            "created credential boss (role=admin",
+        ),
         ("credential revoke boss", "boss", "revoked=false->true"),
         ("setting set stop-grace-ms 7000", "stop-grace-ms", "value=7000"),
         ("setting set stop-grace-ms 8000", "stop-grace-ms", "value=7000->8000"),

@@ -44,7 +44,7 @@ async fn no_call_reveals_vms_that_a_grant_does_not_select() {
     ];
     let secrets: Vec<&str> = ids.iter().map(String::as_str).chain([OTHER_PROJECT]).collect();
     let methods: Vec<_> = methods().into_iter().filter(|method| method.name() != "Watch").collect();
-    for (name, project) in [("anywhere", ""), ("inside", OWN_PROJECT)] {
+    for (name, project) in [("anywhere", "-"), ("inside", OWN_PROJECT)] {
         let request = json!({"name": name, "project": project, "only": ALL_ACTIONS, "labels": {"team": "shop"}});
         let bearer =
             ok(&admin, "CreateCredential", request).await["bearer"].as_str().unwrap().to_owned();
@@ -78,7 +78,7 @@ async fn no_call_reveals_vms_that_a_grant_does_not_select() {
         let (status, _) =
             rest_as(&lab, &caller.bearer, Method::GET, "/v1/prometheus/sd?of=vms", None).await;
         assert_eq!(status, 403);
-        if !project.is_empty() {
+        if project != "-" {
             let since_revision = admin.new_mutation().await.unwrap().unwrap().since_revision;
             for line in ["vm delete xenon -p blue --now", "vm delete blue -p blue --now"] {
                 shell.ok(line);
@@ -102,7 +102,7 @@ async fn grant_allows_its_actions_on_its_vms() {
     let (lab, shell) = start().await;
     shell.check(&[
         ("vm create other -p blue --image blue --memory 64", 0, ""),
-        ("credential create x --only power,fly", 2, "only: must be"),
+        ("credential create x --cluster --only power,fly", 2, "only: must be"),
         ("credential create x --only load:blue -p blue -l a=b", 2, "labels: need a list"),
         ("credential create help --only Power,console -l team=shop -p blue --access-out help.json", 0, ""),
         ("credential list -o wide", 0, "team=shop"),
@@ -121,7 +121,7 @@ async fn grant_allows_its_actions_on_its_vms() {
         ("--access help.json snapshot create blue one", 6, "the action snapshot"),
         ("vm update blue -p blue --label team=mail", 0, ""),
         ("--access help.json vm stop blue", 4, "no VM blue"),
-        ("credential create all --only power --access-out all.json", 0, ""),
+        ("credential create all --cluster --only power --access-out all.json", 0, ""),
         // Figures that a grant hides are not shown as zero.
         ("--access all.json cluster status -o csv", 0, "NAME,API"),
         ("--access all.json project get blue", 0, "blue  -    -"),

@@ -10,7 +10,7 @@ use crate::call::Reply;
 
 /// Text fields that name no object of a project.
 const PLAIN_TEXTS: &str = "\
-    add api_address as_of at attested author bought_at by call called class client_id client_secret \
+    accept_losses add api_address as_of at attested author bought_at by call called class client_id client_secret \
     cmdline code console_text copy_to cost_label countries cpu disk_bus endpoint extra failover failover_after filter \
     firmware group groups_claim holder hosts hours job kind kinds latency machine month \
     network_config of origin peer_address profile proof query reason recovery_key region regions \

@@ -8,7 +8,7 @@ async fn wide_credential_lends_no_rights() {
     let [wide, member] = ["wide.json", "member.json"].map(|it| ber.lab.directory().join(it));
     let (wide, member) = (wide.display(), member.display());
     muc.shell.ok("project create blue");
-    muc.shell.ok(&format!("credential create ber --role operator --access-out {wide}"));
+    muc.shell.ok(&format!("credential create ber --cluster --role operator --access-out {wide}"));
     ber.shell.ok(&format!(
         "credential create member --role operator --project shop --access-out {member}"
     ));
@@ -32,7 +32,7 @@ async fn wide_credential_lends_no_rights() {
         (&migrate("muc"), 0, "can be migrated"),
         (&migrate("cluster:muc/shop"), 1, "muc/shop is not offered"),
         ("standby set shop --to muc/blue", 0, ""),
-        ("project update shop --rent muc=1/h,1/h", 0, ""),
+        ("project update shop --rent muc=1/h,1/h --accept-loss standby", 0, ""),
         ("standby get shop -o json", 0, "\"unoffered\": \"muc/blue\""),
     ]);
 }

@@ -113,7 +113,7 @@ async fn source_turns_passive_with_its_next_plan_and_new_vms_replace_old_copies(
     muc.shell.check(&[("vm activate db -p shop", 1, "cluster ber has VM db")]);
     ber.shell.check(&[
         ("provider delete muc", 1, "is the standby site of project shop"),
-        ("standby delete shop", 0, ""),
+        ("standby delete shop --accept-loss standby", 0, ""),
         ("vm delete db -p shop", 0, ""),
         ("vm create db -p shop --image tiny", 0, ""),
         ("vm rebuild db -p shop --image newer", 0, ""),

@@ -381,6 +381,7 @@ impl<'a> Trial<'a> {
     async fn copy_through_image(&self, copy: &str) -> StepResult<Guest> {
         let session = self.calls.session;
         let request = v1::CaptureImageRequest {
+            accept_losses: Vec::new(),
             project: PROJECT.to_owned(),
             vm: self.name.clone(),
             name: copy.to_owned(),

@@ -23,6 +23,7 @@ use crate::{
         change::new_id,
         errors,
         relay::{HostLocation, NODE_TIMEOUT, PeerClient, refused},
+        visible::{Accepted, losses_of_image},
     },
     clock::wall_ms,
 };
@@ -58,6 +59,10 @@ impl Api {
         let vm = view.vm(&message.project, &message.vm)?.clone();
         let image = convert::name("name", &message.name).map_err(errors::rejected)?;
         let has_content = view.check_capture(&vm, &image)?;
+        let accepted = Accepted::read(&message.accept_losses);
+        accepted
+            .and_then(|accepted| accepted.ensure(&losses_of_image(&vm)))
+            .map_err(errors::rejected)?;
 
         let instance = view
             .instance(&vm)

@@ -14,7 +14,12 @@ use proto::{convert, field::camel_case, v1};
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
-use crate::api::{Api, call, change::new_id, errors, visible::CallerView};
+use crate::api::{
+    Api, call,
+    change::new_id,
+    errors,
+    visible::{CallerView, Consequence, Effect},
+};
 
 /// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;
@@ -97,24 +102,19 @@ fn add_lost_safeguards(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
     let mut lost = Vec::new();
     for warning in std::mem::take(&mut row.warnings) {
         match warning.what.as_str() {
-            "unprotected" => lost.push(("deletion_protection", warning.message)),
-            "expiry" => lost.push(("data", warning.message)),
+            "unprotected" => lost.push((Effect::Deletable, warning.message)),
+            "expiry" => lost.push((Effect::DeletedVolume, warning.message)),
             _ => row.warnings.push(warning),
         }
     }
     if new.failover == Failover::Rebuild && old.failover != Failover::Rebuild {
         let message = format!("VM {} gets new disks from its image if its host fails", row.name);
-        lost.push(("failover", message));
+        lost.push((Effect::NoFailover, message));
     }
 
-    for (what, message) in lost {
-        row.losses.push(v1::Loss {
-            kind: "vm".to_owned(),
-            project: row.project.clone(),
-            name: row.name.clone(),
-            what: what.to_owned(),
-            message,
-        });
+    for (effect, message) in lost {
+        let (project, name) = (row.project.clone(), row.name.clone());
+        row.losses.push(Consequence { effect, kind: "vm", project, name, message }.into());
     }
 }
 
