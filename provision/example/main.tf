@@ -60,8 +60,8 @@ resource "novacron_vm" "db" {
   labels     = { app = "db" }
   wait_for   = "agent"
 
-  # It never runs without its firewall.
-  depends_on = [novacron_firewall.db]
+  # It never runs without its firewall and its backups.
+  depends_on = [novacron_firewall.db, novacron_backup_policy.db]
 }
 
 resource "novacron_vm_group" "web" {

@@ -42,7 +42,7 @@ impl Call {
             self.mask.push(format!("{}.{field}", body.name()));
         } else if let Some(own) = self.field(field) {
             // An absent optional field would keep its value.
-            let is_reset = value.is_null() && own.supports_presence();
+            let is_reset = value.is_null() && own.supports_presence() && !attribute.input.chosen;
             let value = if is_reset { attribute.shape.zero() } else { value };
             if value.is_null() && attribute.source == Source::Request {
                 return;

@@ -8,7 +8,7 @@ use futures_util::future::LocalBoxFuture;
 use http::uri::PathAndQuery;
 use prost::Message;
 use prost_reflect::DynamicMessage;
-use proto::EncodedRequest;
+use proto::{EncodedRequest, convert::WHOLE_CLUSTER};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use tonic::{Status, client::Grpc};
@@ -30,6 +30,9 @@ pub trait Connection: Send + Sync {
 
     /// The project of objects that name none.
     fn project(&self) -> &str;
+
+    /// The project that the user has chosen. It also holds for objects that could belong to the whole cluster.
+    fn chosen_project(&self) -> Option<&str>;
 
     /// The project to which the credential is limited.
     fn caller_project(&self) -> Option<&str>;
@@ -69,6 +72,14 @@ impl<'a> Cluster<'a> {
 
     pub(crate) fn project(&self) -> &str {
         self.connection.project()
+    }
+
+    /// Returns the project of a new object that names none. `None` for the whole cluster, or the caller's project.
+    pub(crate) fn project_of_new(&self, kind: &Kind) -> Option<&str> {
+        if kind.in_project {
+            return Some(self.project());
+        }
+        self.connection.chosen_project().filter(|_| kind.has_optional_project())
     }
 
     pub(crate) fn caller_project(&self) -> Option<&str> {
@@ -125,6 +136,12 @@ impl<'a> Cluster<'a> {
 
     /// Whether two normalized values are equal, or are the id and the name of one object.
     pub async fn is_same(&self, attribute: &Attribute, project: &str, [a, b]: [&Value; 2]) -> bool {
+        if attribute.name == "project"
+            && [a, b].iter().all(|it| it.is_null() || **it == WHOLE_CLUSTER)
+        {
+            return true;
+        }
+
         let is_id =
             |value: &Value| value.as_str().is_some_and(|it| it.parse::<uuid::Uuid>().is_ok());
         let (id, name) = if is_id(a) { (a, b) } else { (b, a) };

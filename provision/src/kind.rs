@@ -159,6 +159,14 @@ impl Kind {
         self.create.is_some()
     }
 
+    /// Whether an object belongs either to a project or to the whole cluster.
+    #[must_use]
+    pub fn has_optional_project(&self) -> bool {
+        !self.in_project
+            && self.key != ["project"]
+            && self.inputs().any(|row| row.name == "project")
+    }
+
     /// Whether its objects have a value without being created, as settings do. A deletion only resets it.
     #[must_use]
     pub fn is_only_set(&self) -> bool {
@@ -229,13 +237,17 @@ impl Kind {
     /// Checks the values that need no cluster.
     ///
     /// # Errors
-    /// If a number or Base64 does not fit its field, or an empty list or a null would widen a rule.
+    /// If a number or Base64 does not fit its field, or an empty value or a null would widen a rule.
     pub fn check(&self, values: &Values) -> Result<(), Invalid> {
         for Attribute { name, input, .. } in self.inputs() {
             let value = get(values, name);
-            if !input.if_empty.is_empty() && *value == json!([]) {
+            if name == "project" && *value == "" {
+                let all = if self.in_project { "" } else { ", write `-` for the whole cluster" };
+                return Err(Invalid(format!("`project` is empty; name one{all}, or leave it out")));
+            }
+            if !input.if_empty.is_empty() && [json!([]), json!({}), json!("")].contains(value) {
                 let (effect, remedy) =
-                    (&input.if_empty, "add an entry or, if you mean that, remove it");
+                    (&input.if_empty, "give it a value or, if you mean that, remove it");
                 return Err(Invalid(format!("`{name}` is empty, which would {effect}; {remedy}")));
             }
         }

@@ -4,15 +4,15 @@
 mod apply;
 mod check;
 mod config;
-mod derived;
 mod difference;
 mod docs;
+mod dynamic;
 mod identity;
 mod journal;
-mod names;
 mod plan;
 mod private;
 mod refresh;
+mod replacement;
 mod run;
 mod safeguard;
 mod schema;
@@ -21,9 +21,9 @@ mod server;
 mod service;
 mod snapshots;
 mod surprises;
+mod undelete;
 mod value;
 mod vm;
-mod withhold;
 
 pub use docs::render_docs;
 pub use server::serve;

@@ -207,7 +207,7 @@ def others(issuer, peer_access, stores):
         "setting.grace": {"name": "stop-grace-ms", "value": stays(20000, 40000)},
         "credential.ci": {"name": "ci", "role": "viewer", "project": ref("project.red"), "ttl_seconds": 3600},
         "credential.load": {"name": "load", "project": "default", "only": f"load:{ref('vm_group.api')}"},
-        "credential.help": {"name": "help", "only": "power,console", "labels": {"team": "shop"}},
+        "credential.help": {"name": "help", "project": "-", "only": "power,console", "labels": {"team": "shop"}},
         "territory.dach": {"name": "dach", "countries": stays(["de", "at"], ["CH", "DE"])},
         "location.office": {
             "name": "office",
@@ -368,10 +368,16 @@ def others(issuer, peer_access, stores):
             "groups_claim": ("roles", "teams"),
             "scopes": ("email", ""),
         },
-        "member.ops": {"issuer": ref("issuer.idp"), "group": "ops/night", "role": stays("viewer", "admin")},
+        "member.ops": {
+            "issuer": ref("issuer.idp"),
+            "group": "ops/night",
+            "project": "-",
+            "role": stays("viewer", "admin"),
+        },
         "member.help": {
             "issuer": ref("issuer.idp"),
             "group": "help",
+            "project": "-",
             "role": "operator",
             "only": stays("power", "power,console"),
             "labels": stays({"team": "shop"}, {"team": "mail"}),

@@ -42,7 +42,7 @@ def test_module_changes_once_and_never_in_check_mode():
     assert [play(objects=OBJECTS, power="stopped")[0] for _ in range(2)] == [1, 0]
     assert get("vm get web -p red")["phase"] == "stopped"
 
-    credential = [{"kind": "credential", "name": "ci", "spec": {"role": "viewer"}}]
+    credential = [{"kind": "credential", "name": "ci", "project": "-", "spec": {"role": "viewer"}}]
     assert '"bearer": "nct.' in play("-v", objects=credential)[1]
     firewall = {"kind": "firewall", "name": "open", "spec": {"from": {"app": "web"}, "ports": []}}
     assert "`ports` is empty" in play(objects=[firewall], code=2)[1]
@@ -71,8 +71,8 @@ def test_module_warns_of_effects_and_hides_secrets():
     assert '"unattend": "(another secret)"' in text and "hunter" not in text, text
     assert "VM win" in warnings("--check", objects=[vm(vcpus=2)])[1]
     credential = {"kind": "credential", "name": "wide", "spec": {"role": "admin"}}
-    assert "whole cluster" in warnings("--check", objects=[credential], project="shop")[1]
-    assert "whole cluster" not in warnings("--check", objects=[credential])[1]
+    assert "`-` for the whole cluster" in play("--check", objects=[credential], code=2)[1]
+    assert "--project is empty" in play("--check", objects=[credential], project="", code=2)[1]
     changed, text = warnings(objects=[{**image, "spec": {"disk": "new.qcow2"}}])
     assert changed == 0 and "not compared: `disk`" in text, text
     firewall = {"kind": "firewall", "name": "open", "spec": {"from": {"app": "web"}, "ports": [None]}}
@@ -84,6 +84,15 @@ def test_module_warns_of_effects_and_hides_secrets():
     novacron("vm update win --deletion-protection false")
     assert "volume logs" in warnings("--check", objects=[vm()], state="absent")[1]
     play(objects=[image, vm(), volume], state="absent")
+
+
+def test_loss_fails_the_task_unless_it_is_accepted():
+    for line in "image create os", "vm create db --image os --memory 64", "backup-policy set all --snapshots":
+        novacron(line)
+
+    policy = [{"kind": "backup-policy", "name": "all"}]
+    assert "gets no more scheduled snapshots" in play(objects=policy, state="absent", code=2)[1]
+    play(objects=policy, state="absent", accept_losses=["snapshots"])
 
 
 def test_new_vm_that_should_be_stopped_never_starts():

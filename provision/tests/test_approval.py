@@ -9,7 +9,7 @@ from pathlib import Path
 
 from conftest import get, novacron
 from examples import ref
-from test_data import IMAGE, VM, VOLUME, fails, ids, words
+from test_data import EDITED, IMAGE, REPLACE, VM, VOLUME, fails, ids, words
 from test_side_effects import apply_in_place, snapshots
 
 CREATE = "vm create --image os --memory 64"
@@ -69,7 +69,7 @@ def test_answer_holds_only_for_what_was_shown():
     assert confirm_after("vm purge a", f"{CREATE} a", "vm delete a") != 0
 
 
-def test_successor_gets_no_other_project_unasked(tofu):
+def test_successor_gets_no_other_project_unasked(tofu, monkeypatch):
     def config(credential, vm):
         limited = {"name": "ci", "only": "view", "labels": {"team": "a"}}
         return IMAGE | {"credential.ci": limited | credential, "vm.db": VM | vm}
@@ -80,40 +80,26 @@ def test_successor_gets_no_other_project_unasked(tofu):
     assert tofu.plan(config({}, {})) == {}
     assert "credential ci stays in its project" in tofu.text
 
-    tofu.write(config({"ttl_seconds": 7200}, {"user_data": "#!/two"}))
+    tofu.write(config({"ttl_seconds": 7200}, EDITED))
     text = fails(tofu, "plan")
     assert "would belong to the whole cluster" in text
     assert "would belong to project default" in text
 
-    tofu.plan(config(shop | {"labels": {}}, shop))
-    assert "lacks the limit `labels.team" in tofu.text
+    for labels, error in [({}, "`labels` is empty"), (None, "lacks the limit `labels.team")]:
+        tofu.write(config(shop | {"labels": labels}, shop))
+        assert error in fails(tofu, "plan")
 
     novacron("credential revoke ci -p shop")
     tofu.write(config({}, {}))
     assert "would belong to the whole cluster" in fails(tofu, "plan")
     assert "was revoked, and is granted again" in tofu.apply(config(shop, shop))
-    assert "has wider rights" in tofu.apply(config({"project": ""}, shop))
+    tofu.write(config({"project": "-"}, shop))
+    assert "`accept_losses`" in fails(tofu, "plan")
+    monkeypatch.setenv("NOVACRON_ACCEPT_LOSSES", "scope")
+    assert "has wider rights" in tofu.apply(config({"project": "-"}, shop))
 
     tofu.write({"image.other": {"name": "os"}})
     assert "there is no image shop/os" in fails(tofu, "import", "novacron_image.other", "shop/os")
-
-
-def test_renewed_credential_destroys_no_disk(tofu):
-    bearer = {"user_data": f"#!/ token={ref('credential.ci', 'bearer')}"}
-    resources = IMAGE | {
-        "credential.ci": {"name": "ci", "role": "viewer"},
-        "vm.db": VM | bearer,
-        "vm.rebuilt": VM | bearer | {"name": "rebuilt", "on_image_change": "rebuild"},
-        "vm.digest": VM | {"name": "digest", "user_data_wo": "#!/ ${sha1(novacron_credential.ci.id)}"},
-    }
-    tofu.apply(resources)
-
-    for is_split in False, True:
-        novacron("credential revoke ci")
-        if is_split:
-            tofu("apply", "-auto-approve", "-target=novacron_credential.ci")
-        apply_in_place(tofu, resources)
-        assert snapshots("rebuilt") == {}
 
 
 def test_vm_takes_no_volume_along_that_the_plan_keeps(tofu):
@@ -126,7 +112,7 @@ def test_vm_takes_no_volume_along_that_the_plan_keeps(tofu):
     tofu.write(config("vm.tmp", tmp={}))
     assert "volume data would be deleted with VM db" in fails(tofu, "plan")
 
-    for resources in config("vm.db", db={}), config("vm.db", db={}, tmp={"user_data": "#!/two"}):
+    for resources in config("vm.db", db={}), config("vm.db", db={}, tmp=EDITED):
         tofu.plan(resources)
         novacron("vm update tmp --add-disk 16M")
         before = ids()
@@ -144,7 +130,8 @@ def test_image_of_a_vm_can_be_undeleted(tofu):
     tofu.apply(base | {"image.gold": gold})
 
     tofu.write(IMAGE | {"image.gold": gold | {"os": "windows", "depends_on": []}})
-    assert "there is no VM db for its successor" in fails(tofu, "plan")
+    assert "give the image a new name" in fails(tofu, "plan")
+    assert "there is no VM db for its successor" in fails(tofu, "plan", "-replace=novacron_image.gold")
 
     image = get("image get gold -p default")["id"]
     assert f"`novacron image undelete {image}`" in words(tofu.apply(base))
@@ -155,8 +142,8 @@ def test_image_of_a_vm_can_be_undeleted(tofu):
 
 def test_edit_replaces_a_vm_without_a_refresh(tofu):
     def config(data):
-        app = VM | {"name": "app", "user_data": f"#!/{ref('vm.db', 'id')}"}
-        return IMAGE | {"vm.db": VM | {"user_data": data}, "vm.app": app}
+        app = VM | {"name": "app", "user_data": f"#!/{ref('vm.db', 'id')}", "on_image_change": "ignore"}
+        return IMAGE | {"vm.db": VM | REPLACE | {"user_data": data}, "vm.app": app}
 
     tofu.apply(config("#!/one"))
     app = get("vm get app")["id"]
@@ -185,7 +172,7 @@ def test_copies_of_a_disk_stay_under_create_before_destroy(tofu):
 
 def test_vm_takes_only_the_shown_volumes_under_create_before_destroy(tofu):
     def config(name, data):
-        return IMAGE | {"vm.db": VM | CREATE_FIRST | {"name": name, "user_data": data}}
+        return IMAGE | {"vm.db": VM | REPLACE | CREATE_FIRST | {"name": name, "user_data": data}}
 
     tofu.apply(config("a", "#!/one"))
     novacron("vm update a --add-disk 16M")
@@ -199,30 +186,6 @@ def test_vm_takes_only_the_shown_volumes_under_create_before_destroy(tofu):
 
     tofu.apply(config("c", "#!/three"))
     assert [row["name"] for row in get("vm list")] == ["c"]
-
-
-def test_apply_rebuilds_only_as_planned(tofu):
-    def config(networks, rest):
-        rules = "%{ for mac in novacron_vm.gw.macs }allow ${mac}\n%{ endfor }"
-        return IMAGE | {
-            "vm.gw": VM | {"name": "gw", "nics": [{"network": name} for name in networks]},
-            "vm.db": VM | {"on_image_change": "rebuild", "user_data": f"#!/\n{rules}echo {rest}"},
-        }
-
-    for name in "lan", "dmz", "legacy":
-        novacron(f"network create {name}")
-    tofu.apply(config(["lan", "dmz"], "x legacy"))
-    assert "VM db keeps its data" in apply_in_place(tofu, config(["lan"], "x legacy"))
-    assert snapshots("db") == {}
-
-    tofu.plan(config(["lan"], "x"))
-    assert "is rebuilt" not in tofu.text
-    novacron("network delete legacy")
-    assert "inconsistent final plan" in fails(tofu, "apply", "plan")
-    assert snapshots("db") == {}
-
-    assert "VM db is rebuilt" in tofu.apply(config(["lan"], "y"))
-    assert get("vm get db")["spec"]["userData"].endswith("echo y")
 
 
 def test_saved_plan_changes_only_its_fields(tofu):
@@ -245,7 +208,7 @@ def test_saved_plan_changes_only_its_fields(tofu):
 def test_volume_that_may_move_between_replaced_vms_fails_the_plan(tofu):
     def config(owner, data):
         volume = VOLUME | {"pool": "shared", "delete_with_vm": True, "vm": ref(owner, "id")}
-        vms = {f"vm.{name}": VM | {"name": name, "user_data": data} for name in ("a", "b")}
+        vms = {f"vm.{name}": VM | REPLACE | {"name": name, "user_data": data} for name in ("a", "b")}
         return IMAGE | vms | {"volume.data": volume | {"depends_on": ["novacron_vm.a", "novacron_vm.b"]}}
 
     tofu.apply(config("vm.a", "#!/one"))

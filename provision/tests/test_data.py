@@ -14,6 +14,8 @@ from examples import KEY, SMALL, in_days, ref
 IMAGE = {"image.os": {"name": "os"}}
 VM = {**SMALL, "name": "db", "root_disk_mib": 16}
 VOLUME = {"name": "data", "size_mib": 16, "vm": ref("vm.db", "id")}
+REPLACE = {"on_image_change": "replace"}
+EDITED = REPLACE | {"user_data": "#!/two"}
 LATE = "${terraform_data.late.output}"
 
 
@@ -165,8 +167,10 @@ def test_edits_change_in_place_what_the_cluster_can(tofu):
 
 @pytest.mark.parametrize("key", ["name", "id"])
 def test_clone_outlives_its_origin(tofu, key):
+    kept = {"lifecycle": {"ignore_changes": ["from"]}}
+
     def config(gold):
-        clone = {**VM, "name": "clone", "from": {"vm": ref("vm.gold", key), "snapshot": ref("snapshot.one")}}
+        clone = {**VM, "name": "clone", "from": {"vm": ref("vm.gold", key), "snapshot": ref("snapshot.one")}} | kept
         snapshot = {"name": "one", "vm": ref("vm.gold", key)}
         return IMAGE | {"vm.gold": {**VM, "name": gold}, "snapshot.one": snapshot, "vm.clone": clone}
 
@@ -175,6 +179,8 @@ def test_clone_outlives_its_origin(tofu, key):
     tofu.apply(config("silver"))
     novacron("vm delete silver")
     tofu.apply(config("silver"))
+    tofu.write(IMAGE | {"vm.clone": {**VM, "name": "clone", "from": {"vm": "other"}}})
+    assert "`ignore_changes`" in fails(tofu, "plan")
     tofu.apply(IMAGE | {"vm.clone": {**VM, "name": "clone"}})
     assert get("vm get clone")["id"] == clone
 
@@ -206,17 +212,18 @@ def test_successor_inherits_encryption_or_the_plan_warns(tofu):
     novacron("secret init")
     tofu.apply(IMAGE | {"vm.db": VM})
     novacron("vm move-disks db --encrypt")
-    assert tofu.plan(IMAGE | {"vm.db": VM | {"encrypt": False}}) == {"vm.db": "update"}
-    tofu.apply(IMAGE | {"vm.db": VM | {"user_data": "#!/two"}}, {"vm.db": "delete-create"})
+    tofu.write(IMAGE | {"vm.db": VM | {"encrypt": False}})
+    assert "would be replaced for its `encrypt`" in fails(tofu, "plan")
+    tofu.apply(IMAGE | {"vm.db": VM | EDITED}, {"vm.db": "delete-create"})
     assert get("vm get db")["spec"]["encrypt"]
 
-    assert tofu.plan(IMAGE | {"vm.db": VM | {"name": "other"}}) == {"vm.db": "delete-create"}
+    assert tofu.plan(IMAGE | {"vm.db": VM | REPLACE | {"name": "other"}}) == {"vm.db": "delete-create"}
     assert "The successor of VM db lacks `encrypt = true`" in words(tofu.text)
 
 
 def test_volume_that_the_file_keeps_is_not_deleted_with_its_vm(tofu):
     tofu.apply(IMAGE | {"vm.db": VM, "volume.data": VOLUME | {"delete_with_vm": True}})
-    replaced = IMAGE | {"vm.db": VM | {"user_data": "#!/two"}, "volume.data": VOLUME}
+    replaced = IMAGE | {"vm.db": VM | EDITED, "volume.data": VOLUME}
     tofu.write(replaced)
     assert "volume data would be deleted with VM db" in fails(tofu, "apply", "-auto-approve")
 
@@ -252,7 +259,7 @@ def test_replacement_is_checked_before_anything_is_deleted(tofu, edit, message):
     tofu.apply(IMAGE | {"vm.db": VM})
     before = ids()
 
-    tofu.write(IMAGE | {"vm.db": VM | edit})
+    tofu.write(IMAGE | {"vm.db": VM | REPLACE | edit})
     Path("late.tf").write_text('resource "terraform_data" "late" { input = "#!/late" }')
     error = fails(tofu, "apply", "-auto-approve")
     assert re.search(f"VM db would be deleted, and its successor (refused|could not run): .*{message}", error), error
@@ -263,7 +270,7 @@ def test_replacement_is_announced_and_can_be_undone(tofu):
     def config(image):
         return {
             "image.os": {"name": image},
-            "vm.db": VM,
+            "vm.db": VM | REPLACE,
             "vm.re": {**VM, "name": "re", "on_image_change": "rebuild"},
             "volume.data": VOLUME,
             "volume.logs": VOLUME | {"name": "logs"},
@@ -348,7 +355,10 @@ def test_rights_are_no_wider_than_written(tofu):
         "network.a": {"name": "a"},
         "network.b": {"name": "b", "joined": [{"name": ref("network.a")}]},
     }
-    assert "credential ci names no project" in words(tofu.apply(resources, **provider))
+    tofu.apply(resources | {"credential.all": {"name": "all", "role": "viewer", "project": "-"}}, **provider)
+    owners = {row["name"]: row.get("project") for row in get("credential list")}
+    assert (owners["ci"], owners["all"]) == ("shop", None)
+    tofu.apply(resources, **provider)
 
     del resources["network.b"]["joined"]
     tofu.apply(resources, {"network.b": "update"}, **provider)
@@ -370,7 +380,7 @@ def test_rights_are_no_wider_than_written(tofu):
 
 
 def test_expired_credential_is_renewed(tofu):
-    tofu.write({"credential.ci": {"name": "ci", "role": "viewer", "ttl_seconds": 1}})
+    tofu.write({"credential.ci": {"name": "ci", "role": "viewer", "project": "-", "ttl_seconds": 1}})
     tofu("apply", "-auto-approve")
 
     deadline = time.monotonic() + 300
@@ -402,10 +412,10 @@ def test_state_knows_its_cluster_and_its_version(tofu, tmp_path):
         state = json.loads(Path("terraform.tfstate").read_text())
         instance = state["resources"][0]["instances"][0]
         private = json.loads(b64decode(instance["private"]))
-        assert (instance["schema_version"], private["version"]) == (1, 1)
-        instance["private"] = b64encode(json.dumps(private | {"version": 2}).encode()).decode()
+        assert (instance["schema_version"], private["version"]) == (2, 2)
+        instance["private"] = b64encode(json.dumps(private | {"version": 3}).encode()).decode()
         Path("terraform.tfstate").write_text(json.dumps(state))
-        assert "the state has version 2" in fails(tofu, "plan")
+        assert "the state has version 3" in fails(tofu, "plan")
 
 
 def test_generated_configuration_of_a_store_is_valid(tofu, tmp_path):
@@ -426,8 +436,8 @@ def test_generated_configuration_of_a_store_is_valid(tofu, tmp_path):
         ({"vm.a": {**VM, "os": "windows", "wait_for": "agent"}}, "which Windows lacks"),
         ({"vm_group.a": {"name": "a", "max": 1, "template": SMALL}}, "vm-group a may have no VM"),
         ({"vm.a": {**VM, "image": "tniy"}}, "The cluster would refuse VM db now"),
-        ({"firewall.a": {"name": "a", "to": {"app": "db"}}}, "accepts every source on all ports"),
-        ({"firewall.a": {"name": "a", "from": {"app": "web"}, "ports": ["22"]}}, "`from` has none of its keys"),
+        ({"firewall.a": {"name": "a", "to": {"app": "db"}}}, "opens all ports of VMs with app=db to every source"),
+        ({"firewall.a": {"name": "a", "from": {"app": "web"}, "ports": ["22"]}}, "`from` has no key `app`"),
         ({"image.a": {"name": "a", "disk": "none.qcow2"}}, "The file of image a is missing"),
     ],
 )

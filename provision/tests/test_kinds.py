@@ -79,15 +79,18 @@ def check_coverage(schemas, resources):
                 continue
             values = [it[key] for it in own for key in (name, f"{name}_wo") if key in it]
             description = attribute.get("description", "")
-            is_fixed = "replaces the object" in description or "only to the creation" in description
+            is_fixed = "needs a new object" in description or "only to the creation" in description
             assert values or (is_fixed and name == "project"), f"no example sets {kind}.{name}"
             assert is_fixed or any(isinstance(it, tuple) for it in values), f"no example changes {kind}.{name}"
 
 
-def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources):
+def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources, monkeypatch):
     schemas = json.loads(run(TERRAFORM, "providers", "schema", "-json"))["provider_schemas"]
     check_coverage(schemas["localhost/novacron/novacron"]["resource_schemas"], resources)
     rules = get("alert-rule list")
+
+    # The last stage takes every limit away.
+    monkeypatch.setenv("NOVACRON_ACCEPT_LOSSES", "all")
     first, second, last = (stage(resources, number) for number in range(3))
 
     tofu.apply(first, dict.fromkeys(first, "create"))

@@ -1,7 +1,6 @@
 """A new name, index or provider block destroys no data, in whichever order Terraform plans."""
 
 import json
-from pathlib import Path
 
 from conftest import get, novacron
 from examples import ref
@@ -11,13 +10,6 @@ from test_side_effects import apply_in_place, snapshots
 BLOCKS = {"provider": {"novacron": [{}, {"alias": "other"}]}}
 OTHER = {"provider": "novacron.other"}
 SNAPSHOT = {"name": "one", "vm": ref("vm.db", "id")}
-
-
-def check(tofu, cases, **blocks):
-    """Plans each configuration, and compares the addresses that it replaces."""
-    for resources, replaced in cases:
-        actions = tofu.plan(resources, **blocks)
-        assert [address for address, action in actions.items() if "delete" in action] == replaced, tofu.text
 
 
 def test_provider_blocks_share_their_plan(tofu):
@@ -58,73 +50,6 @@ def test_resource_takes_no_name_that_another_gives_up(tofu):
         tofu.write(config(*names))
         assert fails(tofu, "plan").count("`for_each` keeps the addresses") >= 2
     apply_in_place(tofu, config("billing", "wiki"))
-
-
-def test_names_in_user_data_replace_no_vm(tofu):
-    def config(name, text="connect {name}.shop:5432\npeers: [a, b]\npackages: [git]", **fields):
-        # The VM with the name is planned last.
-        named = VM | {"name": name, "user_data": f"#!/\nhostname: {name}", "depends_on": ["novacron_vm.app"]}
-        app = VM | {"name": "app", "user_data": "#!/\n" + text.format(name=name)}
-        return IMAGE | {"vm.db": named | fields, "vm.app": app}
-
-    tofu.apply(config("db-new"))
-    wiki = {"vm.wiki": VM | {"name": "wiki"}}
-    after_wiki = config("db-new", "connect {name}.shop:5432 wiki\npeers: [a, b]\npackages: [git]") | wiki
-    check(
-        tofu,
-        [
-            (config("db"), []),
-            (config("ledger"), []),
-            (config("git"), []),
-            (config("db-new", project=""), []),
-            (config("db-new", "connect {name}.shop:5432\npeers: [b, a]\npackages: [git]"), []),
-            (config("db-new", "connect {name}.shop:5433\npeers: [a, b]\npackages: [git]"), ["vm.app"]),
-            (config("db-new", "connect {name}.shop:5432\npeers: [a, b]\npackages: []"), ["vm.app"]),
-            (config("ledger", "connect {name}.shop:5432\npeers: [a, b]\npackages: [git, jq]"), ["vm.app"]),
-        ],
-    )
-
-    tofu.write(after_wiki | {"vm.wiki": wiki["vm.wiki"] | {"depends_on": ["novacron_vm.app"]}})
-    assert "only because its user data have the name of a new object" in fails(tofu, "plan")
-
-    apply_in_place(tofu, config("ledger", on_image_change="rebuild"))
-    assert snapshots("ledger") == {}
-
-    novacron("vm rename ledger books")
-    tofu("apply", "-auto-approve", "-refresh-only")
-    check(tofu, [(config("books"), [])])
-
-
-def test_data_source_of_another_provider_block_replaces_no_vm(tofu):
-    novacron("image create first")
-    novacron("vm create foreign --image first --memory 64 --label role=db-standby")
-    resources = IMAGE | {"vm.app": VM | {"name": "app", "user_data": "#!/${data.novacron_vm.foreign.labels.role}"}}
-    blocks = BLOCKS | {"data": {"vm.foreign": {"name": "foreign"} | OTHER}}
-    tofu.apply(resources, **blocks)
-
-    for role in "db", "primary":
-        novacron(f"vm update foreign --label role={role}")
-        check(tofu, [(resources, [])], **blocks)
-
-
-def test_rented_vm_is_replaced_only_for_a_plain_edit(tofu):
-    def config(host="db", packages="git"):
-        rented = {"rent": {"price_max_micros_per_hour": 5_000_000}, "placement": {"host_labels": {"cloud": "yes"}}}
-        data = {"user_data": f"#!/\nhostname: {host}\npackages: [{packages}]"}
-        return IMAGE | {"vm.db": VM | rented | data | {"root_disk_mib": None}}
-
-    Path("key").write_text("x")
-    for line in [
-        "secret init",
-        "provider create sim --kind simulator --region r1 --credentials key --vcpus-max 512 --price-max 100/h",
-        "project update default --rent sim=10/h,50/h",
-        "host label sim-r1a cloud=yes",
-    ]:
-        novacron(line)
-    tofu.apply(config())
-
-    check(tofu, [(config(host="db tier"), []), (config(packages=""), []), (config(packages="git, jq"), ["vm.db"])])
-    assert "cannot be undeleted" in words(tofu.text)
 
 
 def test_undo_names_the_deleted_object(tofu):
@@ -179,32 +104,3 @@ def test_manifest_copies_its_own_new_vm():
     novacron("image create os")
     novacron("apply -f -", input=json.dumps([vm, image]))
     assert get("image get gold -p default")["name"] == "gold"
-
-
-def test_data_source_that_loses_a_value_replaces_no_vm(tofu):
-    def config(packages):
-        tags = "%{ for key, value in data.novacron_vm.gw.labels }tag ${key} ${value}\n%{ endfor }"
-        return IMAGE | {"vm.db": VM | {"user_data": f"#!/\n{tags}install {packages}"}}
-
-    novacron("image create first")
-    novacron("vm create gw --image first --memory 64 --label backup=daily")
-    data = {"vm.gw": {"name": "gw"}}
-    tofu.apply(config("git"), data=data)
-
-    novacron("vm update gw --label backup-")
-    check(tofu, [(config("git jq"), ["vm.db"]), (config("git"), [])], data=data)
-    assert "use `-replace`" in words(tofu.text)
-
-
-def test_another_spelling_replaces_no_vm(tofu):
-    def config(text):
-        return IMAGE | {"vm.db": VM | {"user_data": f"#cloud-config\n{text}"}}
-
-    tofu.apply(config("packages:\n  - vim\n"))
-    spellings = "\npackages:\n  - vim \n", '"packages":\n- "vim"\n', "packages: [vim]"
-    check(tofu, [(config(text), []) for text in spellings])
-    check(tofu, [(config("packages:\n#  - vim\n"), ["vm.db"])])
-
-    Path("data").write_text("#cloud-config\npackages: [emacs]\n")
-    novacron("vm rebuild db --user-data data")
-    check(tofu, [(config("packages: [emacs]"), []), (config("packages: [emacs, git]"), ["vm.db"])])

@@ -3,7 +3,6 @@
 import json
 import shutil
 import sys
-import warnings
 from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
 from pathlib import Path
@@ -77,20 +76,23 @@ def test_every_field_of_every_message_can_be_read():
     assert all(result_type(method) for method in novacron.api.METHODS)
 
 
-def test_change_beyond_the_project_is_a_warning():
+def test_project_holds_for_every_kind_and_a_wider_scope_must_be_accepted():
     client = novacron.Client(project="shop")
     client.create_project(name="shop")
-    with pytest.warns(novacron.ScopeWarning, match="whole cluster") as caught:
-        client.create_credential(name="wide", role="viewer")
-    assert caught[0].filename == __file__
+    client.create_credential(name="narrow", role="viewer")
+    client.create_credential(name="wide", role="viewer", project="-")
+    owners = {row["name"]: row["project"] for row in client.list_credentials()}
+    assert (owners["narrow"], owners["wide"]) == ("shop", "")
+    with pytest.raises(novacron.Refused, match="whole cluster"):
+        novacron.Client().create_credential(name="unset", role="viewer")
+    with pytest.raises(novacron.Error, match="project is empty"):
+        novacron.Client(project="")
 
     rule = {"signal": "vm-down", "test": "above"}
-    with warnings.catch_warnings(action="error"):
-        novacron.Client().create_credential(name="meant", role="viewer")
-        client.create_credential(name="narrow", role="viewer", project="shop")
-        client.set_alert_rule(alert_rule="down", rule={**rule, "project": "shop"})
-    with pytest.warns(novacron.ScopeWarning, match="down"):
-        client.set_alert_rule(alert_rule="down", rule=rule)
+    client.set_alert_rule(alert_rule="down", rule=rule)
+    with pytest.raises(novacron.Refused, match="not only to all VMs in project shop"):
+        novacron.Client().set_alert_rule(alert_rule="down", rule=rule)
+    novacron.Client(accept_losses=["scope"]).set_alert_rule(alert_rule="down", rule=rule)
 
 
 def test_access_files_are_read_as_people_save_them(cluster):

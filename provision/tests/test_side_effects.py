@@ -1,4 +1,4 @@
-"""Only the user's own edit destroys data. Unknown values, other objects and a resource's new address do not."""
+"""Only the user's order destroys data. A changed value, other objects and a resource's new address do not."""
 
 import json
 from base64 import b64decode, b64encode
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from conftest import get, novacron, run
 from examples import KEY, SMALL, ref
-from test_data import IMAGE, VM, fails, ids, words
+from test_data import EDITED, IMAGE, REPLACE, VM, fails, ids, words
 
 
 def snapshots(vm):
@@ -31,59 +31,51 @@ def apply_in_place(tofu, resources, **blocks):
     return words(text)
 
 
-def test_values_of_other_objects_replace_no_vm(tofu):
-    address = "novacron_vm.db.nic_addresses[0].ipv4"
-    foreign = "data.novacron_vm.foreign"
-    foreign_address = f"{foreign}.nic_addresses[0].ipv4"
-    users = {
-        "address": {"user_data": f"#!/db=${{{address}}}:5432"},
-        "name": {"user_data": f"#!/{ref('vm.db')} {ref('vm.db', 'dns_name')}"},
-        "rebuilt": {"user_data": f"#!/${{{address}}}", "on_image_change": "rebuild"},
-        "digest": {"user_data_wo": f"#!/ ${{sha1({foreign_address})}} ${{base64sha256({foreign_address})}}"},
-        "short": {"user_data": f"#!/app-${{substr(md5({foreign_address}), 0, 8)}}"},
-        "gzip": {"user_data_bytes": f'${{base64gzip("#!/ ${{{foreign_address}}}")}}'},
-        "label": {"user_data": f"#!/${{{foreign}.labels.tier}}"},
-        "image": {"image": f"${{{foreign}.image}}"},
-    }
+def test_changed_value_replaces_nothing_unless_it_is_told_to(tofu):
+    def config(vm=None, volume=None):
+        return IMAGE | {"vm.db": VM | (vm or {}), "vm.app": VM | {"name": "app"}, "volume.data": data | (volume or {})}
 
-    def config(**db):
-        vms = {f"vm.{name}": VM | {"name": name} | fields for name, fields in users.items()}
-        return IMAGE | vms | {"vm.db": VM | {"nics": [{"network": "lan"}]} | db}
-
-    for line in "network create lan", "network create dmz", "image create first", "image create next":
+    data = {"name": "data", "size_mib": 16, "encrypt": True}
+    for line in "secret init", "project create shop":
         novacron(line)
-    novacron("vm create foreign --image first --memory 64 --root-disk 16M --nic lan --label tier=gold")
-    data = {"vm.foreign": {"name": "foreign"}}
-    tofu.apply(config(), data=data)
+    tofu.apply(config({"ssh_keys": [f"{KEY} one"]}))
+    before = ids()
 
-    novacron("vm update db --nic dmz")
-    novacron("vm update foreign --nic dmz --label tier=tin")
-    novacron("vm rebuild foreign --image next")
-    apply_in_place(tofu, config(), data=data)
-    assert "VM label keeps its data and its present `user_data`" in words(tofu.text)
-    apply_in_place(tofu, config(name="main"), data=data)
+    colleague = config({"ssh_keys": [f"{KEY} one", f"{KEY} two"]})
+    kept = {"ssh_keys": [f"{KEY} one"]}
+    for resources, cause in [
+        (colleague, "VM db would be replaced for its `ssh_keys`"),
+        (config(kept | REPLACE | {"project": "shop"}), "VM db would be replaced for its `project`"),
+        (config(kept, {"encrypt": False}), "volume data would be replaced for its `encrypt`"),
+    ]:
+        tofu.write(resources)
+        assert cause in fails(tofu, "apply", "-auto-approve")
+        assert ids() == before
 
-    before = ids()["vm"] - {get("vm get main")["id"]}
-    tofu.apply(config(user_data="#!/two", nics=[{"network": "dmz"}]), data=data)
-    assert before < ids()["vm"]
-    assert snapshots("rebuilt") == {}
+    # The replacement of another VM is no permission.
+    tofu.write(colleague)
+    assert "VM db would be replaced" in fails(tofu, "apply", "-auto-approve", "-replace=novacron_vm.app")
+    assert get("vm get db")["id"] in before["vm"]
 
-    tofu("apply", "-auto-approve", "-replace=novacron_vm.label")
-    assert get("vm get label")["spec"]["userData"] == "#!/tin"
-    users["address"]["user_data"] += " edited"
-    assert tofu.plan(config(user_data="#!/two", nics=[{"network": "dmz"}]), data=data) == {
-        "vm.address": "delete-create"
-    }
-    assert "VM label keeps" not in tofu.text
+    tofu("apply", "-auto-approve", "-replace=novacron_vm.db")
+    assert f"{KEY} two" in get("vm get db")["spec"]["userData"]
+    assert tofu.plan() == {}, tofu.text
 
 
-def test_typed_commit_or_address_replaces_the_vm(tofu):
-    def config(commit, address):
-        return IMAGE | {"vm.db": VM | {"user_data": f"#!/deploy {commit} {address}"}}
+def test_loss_stops_the_apply_unless_it_is_accepted(tofu):
+    def config(app):
+        vm = VM | {"nics": [{"network": ref("network.lan")}], "labels": {"app": app}}
+        firewall = {"name": "pg", "to": {"app": "db"}, "ports": ["5432"]}
+        return IMAGE | {"network.lan": {"name": "lan"}, "firewall.pg": firewall, "vm.db": vm}
 
-    tofu.apply(config("805f2c5b", "10.0.0.1"))
-    for edited in config("d3f31e9d", "10.0.0.1"), config("805f2c5b", "10.0.0.2"):
-        assert tofu.plan(edited) == {"vm.db": "delete-create"}
+    tofu.apply(config("db"))
+    tofu.write(config("postgres"))
+    assert "VM db loses its last firewall" in fails(tofu, "apply", "-auto-approve")
+    assert get("vm get db")["spec"]["labels"]["app"] == "db"
+
+    tofu.apply(config("postgres"), provider={"novacron": {"accept_losses": ["firewall"]}})
+    tofu.apply(config("db"))
+    tofu.destroy()
 
 
 def test_unknown_values_destroy_nothing(tofu):
@@ -105,15 +97,15 @@ def test_unknown_values_destroy_nothing(tofu):
     tofu.apply(resources)
     taken = snapshots("db")
 
-    for values, is_withheld in [
-        ({"other": 1}, False),
-        ({"project": "shop", "image": "next", "data": "#!/two", "encrypt": False}, True),
-        ({}, False),
-    ]:
+    before = ids()
+
+    set_late(project="shop", image="next", data="#!/two", encrypt=False)
+    assert fails(tofu, "apply", "-auto-approve").count("Error: ") == 2
+
+    for values in {"other": 1}, {}:
         set_late(**values)
         apply_in_place(tofu, resources)
-        assert ("keeps its data" in tofu.text) == is_withheld, tofu.text
-        assert snapshots("db") == taken
+        assert (ids(), snapshots("db")) == (before, taken)
 
 
 def test_same_content_and_options_of_the_creation_change_nothing(tofu, tmp_path):
@@ -133,6 +125,7 @@ def test_same_content_and_options_of_the_creation_change_nothing(tofu, tmp_path)
 def test_snapshots_and_clones_outlive_edits(tofu):
     def config(name, image="os"):
         clone = VM | {"name": "clone", "from": {"vm": ref("vm.db"), "snapshot": ref("snapshot.a")}}
+        clone |= {"on_image_change": "ignore", "lifecycle": {"ignore_changes": ["from"]}}
         return {
             "image.os": {"name": image},
             "vm.db": VM | {"on_image_change": "ignore"},
@@ -178,7 +171,7 @@ def test_new_address_or_project_name_fails_the_plan(tofu):
 
 def test_image_is_kept_unless_its_successor_can_exist(tofu):
     def config(name, disk):
-        return {"image.os": {"name": name, "disk": disk}, "vm.db": VM}
+        return {"image.os": {"name": name, "disk": disk}, "vm.db": VM | REPLACE}
 
     for size in "1M", "2M":
         run("qemu-img", "create", "-f", "qcow2", f"{size}.qcow2", size)
@@ -186,14 +179,12 @@ def test_image_is_kept_unless_its_successor_can_exist(tofu):
 
     tofu.write(config("next", "none.qcow2"))
     assert "the file of its successor is missing" in fails(tofu, "plan")
-    other = {"image.next": {"name": "next", "disk": "none.qcow2"}, "vm.db": VM | {"image": ref("image.next")}}
+    other = {"image.next": {"name": "next", "disk": "none.qcow2"}, "vm.db": VM | REPLACE | {"image": ref("image.next")}}
     tofu.write(config("os", "1M.qcow2") | other)
     assert "VM db would be deleted" in fails(tofu, "plan")
 
-    tofu.apply(config("os", "2M.qcow2"), {"image.os": "update"})
-    assert "give the image a new name" in words(tofu.text)
-    tofu.apply(config("os", "1M.qcow2"), {"image.os": "update"})
-    assert "Warning" not in tofu.text
+    tofu.write(config("os", "2M.qcow2"))
+    assert "give the image a new name" in fails(tofu, "plan")
 
     tofu.write(config("os", "1M.qcow2") | {"vm.db": VM | {"lifecycle": {"create_before_destroy": True}}})
     before = ids()
@@ -236,17 +227,11 @@ def test_new_names_and_namesakes_lose_no_copy_of_a_disk(tofu):
     assert {row["name"] for row in get("image list")} == {"os", "gold", "golden"}
 
 
-def test_labels_and_schedules_of_others_delete_no_vm(tofu):
-    novacron("image create first")
-    novacron("vm create foreign --image first --memory 64 --label a=b")
-    group = {"name": "web", "min": 0, "max": 1, "template": SMALL}
-    vm = VM | {"user_data": "#!/${jsonencode(data.novacron_vm.foreign.labels)}"}
-    tofu.apply(IMAGE | {"vm.db": vm, "vm_group.web": group}, data={"vm.foreign": {"name": "foreign"}})
+def test_schedule_of_others_stays(tofu):
+    tofu.apply(IMAGE | {"vm_group.web": {"name": "web", "min": 0, "max": 1, "template": SMALL}})
 
     run("novacron", "vm-group", "update", "web", "--schedule", "mon-sun 0-24=1")
-    for labels in {"a": "b", "owner": "bob"}, {}:
-        novacron("apply -f -", input=json.dumps([{"kind": "vm", "name": "foreign", "spec": {"labels": labels}}]))
-        assert tofu.plan() == {"vm.db": "update"}, tofu.text
+    assert tofu.plan() == {}, tofu.text
 
 
 def test_plan_names_what_goes_with_a_replaced_vm(tofu):
@@ -254,7 +239,7 @@ def test_plan_names_what_goes_with_a_replaced_vm(tofu):
     resources = IMAGE | {"vm.db": VM, "volume.data": volume, "snapshot.one": {"name": "one", "vm": ref("vm.db")}}
     tofu.apply(resources)
 
-    actions = tofu.plan(resources | {"vm.db": VM | {"user_data": "#!/two"}})
+    actions = tofu.plan(resources | {"vm.db": VM | EDITED})
     assert actions == {"vm.db": "delete-create", "volume.data": "delete-create"}
     assert "snapshot db/one is deleted with its VM" in tofu.text
     tofu("apply", "plan")
@@ -266,7 +251,12 @@ def test_import_with_other_values_replaces_nothing(tofu):
     novacron("vm create db --image old --memory 64")
     resources = IMAGE | {"vm.db": SMALL | {"name": "db", "user_data": "#!/one", "hardware_version": 2}}
 
-    text = apply_in_place(tofu, resources, **{"import": [{"to": "novacron_vm.db", "id": "db"}]})
+    imported = {"import": [{"to": "novacron_vm.db", "id": "db"}]}
+    tofu.write(resources, **imported)
+    assert "Set `on_image_change`" in fails(tofu, "plan")
+
+    resources["vm.db"]["on_image_change"] = "ignore"
+    text = apply_in_place(tofu, resources, **imported)
     assert "VM db lacks the label managed-by=terraform" in text
     assert get("vm get db")["spec"]["labels"] == {"managed-by": "terraform"}
 
@@ -274,6 +264,17 @@ def test_import_with_other_values_replaces_nothing(tofu):
 def test_text_that_another_release_made_of_ssh_keys_replaces_nothing(tofu):
     tofu.apply(IMAGE | {"vm.db": VM | {"ssh_keys": [f"{KEY} one"]}})
     edit_private(lambda private: private | {"secrets": {"user_data": "the digest of another text"}})
+    assert tofu.plan() == {}, tofu.text
+
+
+def test_value_that_a_release_has_withheld_finds_its_object(tofu):
+    novacron("project create shop")
+    resources = {"volume.data": {"name": "data", "size_mib": 16, "project": "default"}}
+    tofu.apply(resources)
+
+    state = Path("terraform.tfstate")
+    state.write_text(state.read_text().replace('"default"', '"shop"'))
+    edit_private(lambda private: private | {"version": 1, "withheld": {"project": "default"}})
     assert tofu.plan() == {}, tofu.text
 
 
@@ -289,17 +290,3 @@ def test_digests_keep_the_form_that_released_states_have(tofu):
     tofu.apply(IMAGE | {"vm.db": VM | {"user_data_wo": "#!/one"}})
     edit_private(check_digest)
     assert len(checked) == 1
-
-
-def test_rebuild_that_the_first_release_has_refreshed_replaces_nothing(tofu):
-    def config(image, data):
-        return {f"vm.{name}": VM | {"name": name, "image": image, "user_data_wo": data} for name in ("db", "edited")}
-
-    novacron("image create os")
-    novacron("image create next")
-    tofu.apply(config("next", "#!/by-hand"))
-    novacron("vm rebuild db")
-
-    # 0.1.0 took the cluster's values into the state, and had only these private fields.
-    edit_private(lambda private: {name: private[name] for name in ("salt", "returned", "secrets", "is_imported")})
-    tofu.apply(config("os", "#!/one"), {"vm.db": "update", "vm.edited": "delete-create"})

@@ -35,7 +35,7 @@ def test_changes_touch_only_their_resource(tofu, cluster, monkeypatch):
     novacron("vm migrate web")
     assert tofu.plan() == {}
 
-    viewer = json.loads(cluster.read_text()) | {"bearer": get("credential create viewer --role viewer")["bearer"]}
+    viewer = json.loads(cluster.read_text()) | {"bearer": get("credential create viewer --cluster --role viewer")["bearer"]}
     Path("viewer.json").write_text(json.dumps(viewer))
     assert tofu.plan(shop(), provider={"novacron": {"access": "viewer.json"}}) == {}, tofu.text
 
@@ -66,14 +66,17 @@ def test_new_image_or_user_data_replace_rebuild_or_are_ignored(tofu):
 
     tofu.apply(config("#!/one"))
     first = get("vm get db")
-    assert tofu.plan(config("#!/two")) == {"vm.db": "delete-create"}
+    for edited in config("#!/two"), config("#!/one", "next"), config(None, ssh_keys=[f"{KEY} one"]):
+        tofu.write(edited)
+        assert "Set `on_image_change`" in " ".join(tofu("plan", code=1).split())
+    assert tofu.plan(config("#!/two", on_image_change="replace")) == {"vm.db": "delete-create"}
     assert "VM db is replaced, and loses its disks" in tofu.text
     tofu.apply(config("#!/two", "next", on_image_change="ignore"))
     assert get("vm get db")["spec"] == first["spec"]
     assert "VM db is rebuilt" in tofu.apply(config("#!/two", "next", on_image_change="rebuild"), {"vm.db": "update"})
     vm = get("vm get db")
     assert (vm["id"], vm["spec"]["image"], vm["spec"]["userData"]) == (first["id"], "next", "#!/two")
-    tofu.apply(config(None, "next", ssh_keys=[f"{KEY} one"]), {"vm.db": "delete-create"})
+    tofu.apply(config(None, "next", ssh_keys=[f"{KEY} one"], on_image_change="replace"), {"vm.db": "delete-create"})
     assert f'- "{KEY} one"' in get("vm get db")["spec"]["userData"]
     tofu.write(config(None, "next", ssh_keys=[f"{KEY} one"], root_disk_mib=8))
     assert "`root_disk_mib` can only grow" in tofu("plan", code=1)
@@ -107,6 +110,13 @@ def test_generated_configuration_of_an_import_changes_nothing(tofu):
         ({"volume.a": {"name": "a", "size_mib": 1, "timeouts": {"create": "soon"}}}, "`timeouts.create`: use a time"),
         ({"vm.a": {**SMALL, "name": "a", "user_data": "a", "user_data_wo": "b"}}, "conflicts with `user_data_wo`"),
         ({"vm.a": {**SMALL, "name": "a", "power": "on"}}, "`power`: use running, paused or stopped"),
+        ({"vm.a": {**SMALL, "name": "a", "placement": {"scoring": "pack", "country": ["DE"]}}}, "no key `country`"),
+        ({"vm.a": {**SMALL, "name": "a", "nics": [{"network": "nat", "adress": "x"}]}}, "`nics[0]` has no key"),
+        ({"vm.a": {**SMALL, "name": "a", "nics": {"network": "nat"}}}, "`nics` must be a list"),
+        ({"vm_group.a": {"name": "a", "max": 1, "template": SMALL | {"rent": {"spott": True}}}}, "`template.rent` has no"),
+        ({"backup_policy.a": {"name": "a", "keep": {"last": 1, "day": 30}}}, "`keep` has no key `day`"),
+        ({"credential.a": {"name": "a", "role": "admin", "project": ""}}, "`project` is empty"),
+        ({"credential.a": {"name": "a", "role": "admin"}}, "`-` for the whole cluster"),
         ({"territory.a": {"name": "eu", "countries": ["DE"]}}, "import it"),
         ({"volume.a": {"name": "A A", "size_mib": 1}}, "name: "),
         (

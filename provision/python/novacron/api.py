@@ -1540,6 +1540,7 @@ class Loss(TypedDict, total=False):
     name: str
     what: str
     message: str
+    needsAcceptance: bool
 
 
 class Maintenance(TypedDict, total=False):
@@ -1635,6 +1636,7 @@ class Mutation(TypedDict, total=False):
     sinceRevision: int | str
     validateOnly: bool
     fingerprint: int | str
+    acceptLosses: list[str]
 
 
 class NatConversion(TypedDict, total=False):

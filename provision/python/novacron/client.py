@@ -8,7 +8,6 @@ import socket
 import ssl
 import time
 import uuid
-import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse
@@ -18,7 +17,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from . import access as access_file
 from .api import METHODS, Event, Methods, Operation, Outcome
-from .errors import Error, Failed, Refused, ScopeWarning, Unreachable
+from .errors import Error, Failed, Refused, Unreachable
 from .messages import typed, types_of
 from .rows import Rows
 
@@ -27,6 +26,11 @@ CONNECT_TIMEOUT_S = 5
 WATCH_TIMEOUT_S = 20
 # The gRPC codes after which another attempt may succeed: cancelled, deadline exceeded and unavailable.
 TRANSIENT = (1, 4, 14)
+EMPTY_PROJECT = "the project is empty; name one, or leave it out"
+
+# The calls whose objects belong either to a project or to the whole cluster: by their request, or by a field of it.
+OWNED = re.compile(r"(Create|Get|Revoke)Credential|(Add|Get|Remove)Member|(Create|Get|Delete|Retire|Undelete)Image")
+OWNED_BODIES = {"SetBackupPolicy": "policy", "SetMigrationPolicy": "policy", "SetAlertRule": "rule", "SetSilence": "what"}
 
 
 def query(fields: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
@@ -49,14 +53,12 @@ def result_type(method: str) -> Any:
     return types_of(getattr(Methods, name))["return"]
 
 
-def warn_of_scope(response: Mapping[str, Any], project: str) -> None:
-    """Warns if a change reaches further than the client's project suggests."""
-    outcome = response.get("outcome", response)
-    surprises = ["scope"] if project in ("", "default") else ["scope", "cluster_wide"]
-    for note in [*outcome.get("warnings", []), *outcome.get("losses", [])]:
-        if isinstance(note, Mapping) and note.get("what") in surprises:
-            # The frames are those of this function, `call`, the method and its caller.
-            warnings.warn(note["message"], ScopeWarning, stacklevel=4)
+def with_project(method: str, fields: dict[str, Any], project: str) -> dict[str, Any]:
+    """Puts an object that could belong to the whole cluster into `project`, unless the request says where it is."""
+    if method in OWNED_BODIES:
+        body = OWNED_BODIES[method]
+        return {**fields, body: {"project": project, **fields.get(body, {})}}
+    return {"project": project, **fields} if OWNED.fullmatch(method) else fields
 
 
 class Client(Methods):
@@ -69,10 +71,18 @@ class Client(Methods):
         context: str | None = None,
         project: str | None = None,
         timeout: float = 60,
+        accept_losses: Sequence[str] = (),
     ) -> None:
-        """Finds the cluster as the command line does. `timeout` is the seconds for each call, with its retries."""
+        """Finds the cluster as the command line does. `timeout` is the seconds for each call, with its retries.
+
+        `accept_losses` names the losses that changes may have although they cannot be undone, such as `firewall`.
+        """
         self._access = access_file.read(Path(access) if access else access_file.find(context))
-        self.project = project or os.environ.get("NOVACRON_PROJECT") or self._access.project
+        self._chosen_project = os.environ.get("NOVACRON_PROJECT") if project is None else project
+        if self._chosen_project == "":
+            raise Error(EMPTY_PROJECT)
+        self.project = self._chosen_project or self._access.project
+        self.accept_losses = list(accept_losses or filter(None, os.environ.get("NOVACRON_ACCEPT_LOSSES", "").split(",")))
         self.timeout = timeout
         self._nodes = list(self._access.endpoints)
         self._tls = ssl.create_default_context(cadata=self._access.authority)
@@ -90,7 +100,12 @@ class Client(Methods):
         verb, path, has_body, is_change = METHODS[method]
         fields = {name: value for name, value in request.items() if value is not None}
         if is_change:
-            fields["mutation"] = {"requestId": str(uuid.uuid4()), **fields.get("mutation", {})}
+            if fields.get("project") == "":
+                raise Error(EMPTY_PROJECT)
+            accepted = {"acceptLosses": self.accept_losses} if self.accept_losses else {}
+            fields["mutation"] = {"requestId": str(uuid.uuid4()), **accepted, **fields.get("mutation", {})}
+        if self._chosen_project:
+            fields = with_project(method, fields, self._chosen_project)
         if "{project}" in path:
             fields["project"] = fields.get("project") or self.project
         path = re.sub(r"{(\w+)}", lambda match: quote(str(fields.pop(camel_case(match[1]))), safe=""), path)
@@ -112,8 +127,6 @@ class Client(Methods):
                     raise
                 time.sleep(random.uniform(0.02, 0.1))
 
-        if is_change:
-            warn_of_scope(response, self.project)
         return typed(result_type(method), response)
 
     def rows(self, method: str, field: str, request: Mapping[str, Any]) -> Rows[Any]:

@@ -1,4 +1,4 @@
-"""The client's exceptions and warnings."""
+"""The client's exceptions."""
 
 from typing import Any
 
@@ -25,7 +25,3 @@ class Unreachable(Error):
 
 class Failed(Error):
     """An operation was rolled back, is stuck, or has not ended in time."""
-
-
-class ScopeWarning(UserWarning):
-    """A credential, policy or rule covers the whole cluster, or another set of VMs than before."""

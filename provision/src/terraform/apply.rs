@@ -1,11 +1,11 @@
 //! Carries out the plan of one resource.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use client::{Code, Error};
 use serde_json::Value;
-use tokio::sync::watch;
+use tokio::{sync::watch, time::Instant};
 
 use super::{
     Warning, check,
@@ -19,9 +19,10 @@ use super::{
     snapshots::{self, Destroyed},
     value::resolve,
     vm,
-    withhold::Reason,
 };
 use crate::{Attribute, Cluster, Connection, Kind, Sent, Source, Values, get, text};
+
+const PROTECTED_VMS_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The user has pressed Ctrl-C.
 #[derive(Debug, thiserror::Error)]
@@ -125,7 +126,7 @@ impl Apply<'_> {
         self.private.record_configuration(kind, config);
         identity::record(&cluster, kind, (&wanted, &object), &mut self.private).await;
         self.store(planned, &object, &written);
-        self.run.record_applied(kind, &object);
+        self.run.record_applied();
         match finished {
             Ok(outcome) => self.warnings.extend(check::warnings(&cluster, &outcome)),
             // An error would make the next run replace the object.
@@ -162,14 +163,17 @@ impl Apply<'_> {
         let changed = difference.attributes(&cluster, self.run).await;
         let current = read().await?;
         let mut pending = difference.pending(&cluster, &current, &changed).await;
-        let mut withheld = difference.withhold(&cluster, self.run, &current, &mut pending).await;
-        if !vm::may_rebuild(&planned) {
-            let unplanned = pending.extract_if(.., |attribute| vm::rebuilds(&planned, attribute));
-            withheld.extend(unplanned.map(|attribute| (attribute, Reason::NotPlanned)));
+        let unasked = difference.take_unasked(&current, &mut pending);
+        if !unasked.is_empty() {
+            return Err(difference.refusal(&unasked).into());
         }
-
-        // Other VMs may quote a name or an address that the update takes out of the cluster.
-        self.run.record_applied(kind, prior);
+        ensure!(
+            vm::may_rebuild(&planned)
+                || !pending.iter().any(|attribute| vm::rebuilds(&planned, attribute)),
+            "{} would be rebuilt, which the plan did not show; plan again",
+            kind.describe(prior)
+        );
+        self.run.record_applied();
 
         // The VM stays, and its destroyed snapshots may be in the way of the change.
         if kind.name == "vm" {
@@ -194,18 +198,6 @@ impl Apply<'_> {
         // Record the secrets before any wait, or an interrupted run would rebuild the VM again.
         for path in changed.iter().flat_map(|attribute| difference.configured_secrets(attribute)) {
             self.private.record_secret(&path, &wanted);
-        }
-
-        self.private
-            .withheld
-            .retain(|name, _| changed.iter().all(|attribute| attribute.name != *name));
-        for (attribute, reason) in
-            withheld.into_iter().filter(|(_, reason)| *reason != Reason::Cloned)
-        {
-            self.private
-                .withheld
-                .insert(attribute.name.clone(), difference.kept_value(&current, attribute));
-            self.warnings.push(reason.warning(kind, prior, &attribute.name));
         }
 
         if !changed.is_empty() || vm::allows_restart_now(prior, &planned) {
@@ -242,12 +234,31 @@ impl Apply<'_> {
                 }
             } else if !self.private.is_superseded {
                 self.ensure_as_planned(&cluster, &current).await?;
-                self.run.record_applied(self.kind, prior);
+                self.run.record_applied();
+                self.await_protected_vms(&cluster, &current).await?;
                 cluster.delete(self.kind, &current).await?;
                 self.run.record_deleted(self.kind, &current);
             }
         }
         self.state = None;
+        Ok(())
+    }
+
+    /// Gives the VMs of a firewall or a policy time to go. Only labels tie them to it, so Terraform destroys all at once.
+    async fn await_protected_vms(&self, cluster: &Cluster<'_>, current: &Values) -> Result<()> {
+        if !["firewall", "backup-policy"].contains(&self.kind.name.as_str()) {
+            return Ok(());
+        }
+
+        let deadline = Instant::now() + PROTECTED_VMS_TIMEOUT;
+        while Instant::now() < deadline {
+            let losses = cluster.dry_run(&self.kind.deletion(current), None).await?.outcome.losses;
+            let Some(loss) = losses.iter().find(|loss| cluster.client().is_refused_for(loss))
+            else {
+                break;
+            };
+            cluster.pause(|| loss.message.clone()).await?;
+        }
         Ok(())
     }
 

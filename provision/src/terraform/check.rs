@@ -9,8 +9,8 @@ use anyhow::{Error, Result, anyhow, ensure};
 use client::{Code, v1};
 
 use super::{
-    Warning, difference::Difference, identity, plan::Planner, run::Need, value::has_unknown, vm,
-    withhold::is_project_with_disks,
+    Warning, difference::Difference, identity, plan::Planner, replacement::is_project_with_disks,
+    run::Need, value::has_unknown, vm,
 };
 use crate::{Attribute, Cluster, Kind, Values, dry_run::Refusal, get, text};
 
@@ -32,26 +32,23 @@ pub(super) fn warnings(cluster: &Cluster<'_>, outcome: &v1::Outcome) -> Vec<Warn
         "" => String::new(),
         project => format!("It is in project {project}."),
     };
-    let mut all: Vec<_> =
-        outcome.losses.iter().map(|loss| (loss.message.clone(), place(&loss.project))).collect();
+    let losses = outcome.losses.iter().map(|loss| {
+        let mut detail = place(&loss.project);
+        if cluster.client().is_refused_for(loss) {
+            detail += &format!(
+                " If that still holds in the apply, it is refused. To accept it, set `accept_losses = [\"{0}\"]` in the \
+                 provider, or NOVACRON_ACCEPT_LOSSES={0} for one run.",
+                loss.what
+            );
+        }
+        (loss.message.clone(), detail.trim_start().to_owned())
+    });
 
-    for warning in &outcome.warnings {
-        let detail = match (warning.what.as_str(), cluster.project()) {
-            ("cluster_wide", "default") if ["credential", "member"].contains(&&*warning.kind) => {
-                "To limit it, set `project`.".to_owned()
-            }
-            // Terraform is the tool that manages it. Without a chosen project, nobody expects one.
-            ("managed", _) | ("cluster_wide", "default") => continue,
-            ("cluster_wide", project) => {
-                format!(
-                    "The provider's project does not apply to it. To limit it, set `project = \"{project}\"`."
-                )
-            }
-            _ => place(&warning.project),
-        };
-        all.push((warning.message.clone(), detail));
-    }
-    all
+    // Terraform is the tool that manages it.
+    let warnings = outcome.warnings.iter().filter(|warning| warning.what != "managed");
+    losses
+        .chain(warnings.map(|warning| (warning.message.clone(), place(&warning.project))))
+        .collect()
 }
 
 /// Returns the data that deleting a VM, group or volume would take along, or remove for good. `None` for other kinds, and
@@ -74,13 +71,6 @@ pub(super) async fn lost_data(
         lost.insert("the chance to undelete it".to_owned());
     }
     Ok(run.refusals.is_empty().then_some(lost))
-}
-
-/// Whether the deletion of an object may be final. A busy VM has no dry run, so it counts.
-pub(super) async fn may_be_purged(cluster: &Cluster<'_>, kind: &Kind, current: &Values) -> bool {
-    let Ok(run) = cluster.dry_run(&kind.deletion(current), None).await else { return true };
-    run.outcome.warnings.iter().any(|row| row.what == "purge")
-        || run.refusals.iter().any(|refusal| !refusal.is_certain)
 }
 
 /// Returns the values without those that are known only after the apply.
@@ -257,16 +247,7 @@ impl Planner<'_> {
         let creation = calls.len();
         calls.extend(self.kind.creation(&known(wanted)));
 
-        let mut run = self.cluster.dry_run(&calls, None).await?;
-
-        // A renamed policy protects the same VMs again.
-        let old = self.kind.complete(current);
-        let is_same = |name: &&str| get(&old, name) == get(wanted, name);
-        let selects_same = ["project", "labels", "store", "replica"].iter().all(is_same);
-        if self.kind.name == "backup-policy" && selects_same && run.refusals.is_empty() {
-            run.outcome.losses.retain(|loss| loss.what != "backups");
-        }
-
+        let run = self.cluster.dry_run(&calls, None).await?;
         let mut checked =
             Replacement { warnings: warnings(self.cluster, &run.outcome), error: None };
 

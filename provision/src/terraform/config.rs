@@ -75,12 +75,12 @@ pub(super) fn inherits_encryption(config: &Values) -> bool {
     ["encrypt", "from", "rent"].iter().all(|name| get(config, name).is_null())
 }
 
-/// Returns the configuration with the values that the provider sets. `project` is that of objects which name none.
+/// Returns the configuration with the values that the provider sets. `project` is that of a new object which names none.
 pub(super) fn with_defaults(
     kind: &Kind,
     prior: Option<(&Values, &Private)>,
     config: &Values,
-    project: &str,
+    project: Option<&str>,
 ) -> Values {
     let mut state = config.clone();
     let complete = kind.complete(config);
@@ -92,7 +92,7 @@ pub(super) fn with_defaults(
         let follows_unknown =
             attribute.conditional_defaults().any(|(other, _)| has_unknown(get(config, other)));
         let value = match attribute.role {
-            Role::Input if name == "project" && kind.in_project => kept(name, project.into()),
+            Role::Input if name == "project" && project.is_some() => kept(name, project.into()),
             Role::Input if attribute.input.grants && was_set(name) => unknown(),
             Role::Input if attribute.input.chosen => kept(name, unknown()),
             Role::Input if follows_unknown => unknown(),

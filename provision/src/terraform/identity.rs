@@ -4,9 +4,10 @@ use anyhow::Result;
 use serde_json::Value;
 
 use super::{
-    Warning, names,
+    Warning,
     private::Private,
     run::{Fate, Run},
+    undelete,
     value::{at, has_unknown, set_at},
 };
 use crate::{Attribute, Cluster, Kind, Values, get, text};
@@ -31,11 +32,9 @@ pub(super) fn is_renamed(kind: &Kind, attribute: &Attribute, [old, new]: [&Value
     is_origin(kind, attribute) && old != new && !is_spelling
 }
 
-/// Returns the state as a key that survives a rename of the VM in it, and a withheld project or name.
+/// Returns the state as a key that survives a rename of the VM in it.
 pub(super) fn key(kind: &Kind, state: &Values, private: &Private) -> Values {
     let mut key = state.clone();
-    key.extend(private.withheld.clone().into_iter().filter(|(name, _)| kind.key.contains(name)));
-
     if let Some((path, id)) = origin_path(kind).zip(private.origin.as_deref()) {
         set_at(&mut key, path, id.into());
     }
@@ -160,7 +159,7 @@ pub(super) async fn find(
     name.remove("id");
     let namesake = cluster.read(kind, &name).await?.filter(|other| text(other, "id") != id);
     let Some(namesake) = namesake else {
-        warnings.extend(names::undelete_warning(cluster, kind, state).await);
+        warnings.extend(undelete::warning(cluster, kind, state).await);
         return Ok(object);
     };
 

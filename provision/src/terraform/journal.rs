@@ -38,12 +38,6 @@ enum Line<F> {
     Fact { phase: u32, cluster: String, fact: F },
 }
 
-/// A fact of this process's phase.
-pub(super) enum Shared<F> {
-    OfThisCluster(F),
-    OfAnotherCluster(F),
-}
-
 pub(super) struct Journal {
     writer: File,
     reader: File,
@@ -162,8 +156,8 @@ impl Journal {
         Ok(self.writer.write_all(&bytes)?)
     }
 
-    /// Returns the facts that were written since the last call, including those of this process.
-    pub(super) fn read<F: DeserializeOwned>(&mut self) -> Result<Vec<Shared<F>>> {
+    /// Returns the facts of this phase and cluster that were written since the last call, including those of this process.
+    pub(super) fn read<F: DeserializeOwned>(&mut self) -> Result<Vec<F>> {
         let Some(own) = &self.block else { return Ok(Vec::new()) };
         self.reader.read_to_end(&mut self.unparsed)?;
         let length = whole_lines(&self.unparsed).len();
@@ -177,11 +171,9 @@ impl Journal {
                     self.running.insert(process, Some(block.cluster));
                 }
                 Line::Ended { process } => drop(self.running.remove(&process)),
-                Line::Fact { phase, .. } if phase != own.phase => {}
-                Line::Fact { cluster, fact, .. } if cluster == own.cluster => {
-                    facts.push(Shared::OfThisCluster(fact));
+                Line::Fact { phase, cluster, fact } => {
+                    facts.extend((phase == own.phase && cluster == own.cluster).then_some(fact));
                 }
-                Line::Fact { fact, .. } => facts.push(Shared::OfAnotherCluster(fact)),
             }
         }
         Ok(facts)

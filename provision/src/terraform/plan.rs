@@ -16,7 +16,6 @@ use super::{
     scope, surprises,
     value::{at, has_unknown, unknown},
     vm,
-    withhold::Reason,
 };
 use crate::{Attribute, Change, Cluster, Invalid, Kind, Source, Values, get, text};
 
@@ -66,7 +65,7 @@ impl Planner<'_> {
     /// Terraform plans a replacement twice: as an update, whose warnings it shows, and then as a creation, whose errors it
     /// shows. Only the creation has the values that `ignore_changes` hides, and only it is planned for `-replace`.
     async fn creation(&self, config: &Values) -> Result<Plan> {
-        let state = with_defaults(self.kind, None, config, self.cluster.project());
+        let state = with_defaults(self.kind, None, config, self.cluster.project_of_new(self.kind));
         let wanted = wanted(self.kind, &state, config);
 
         let replaced = match &self.private.replaced {
@@ -79,7 +78,6 @@ impl Planner<'_> {
             let project = scope::default_project(self.cluster, self.kind, config);
             key.insert("project".to_owned(), project.into());
         }
-        self.run.record_new_name(&wanted);
         self.run.ensure_not_moved(self.kind, None, Some(&key))?;
         self.run.ensure_not_moved(self.kind, None, self.with_id_of_vm(&wanted).await.as_ref())?;
 
@@ -101,7 +99,6 @@ impl Planner<'_> {
             warnings.push((summary, "To end the access, remove it from the file.".to_owned()));
         }
         warnings.extend(surprises::of_new_object(self.kind, config));
-        warnings.extend(surprises::empty_objects(self.kind.inputs(), config));
 
         let fate =
             replaced.map_or(Fate::Created, |old| Fate::Replaced(text(&old, "id").to_owned()));
@@ -203,17 +200,14 @@ impl Planner<'_> {
 
     async fn update(&self, prior: &Values, config: &Values) -> Result<Plan> {
         let Planner { cluster, run, kind, private } = *self;
-        let state = with_defaults(kind, Some((prior, private)), config, cluster.project());
+        let state =
+            with_defaults(kind, Some((prior, private)), config, cluster.project_of_new(kind));
         let wanted = wanted(kind, &state, config);
         let difference =
             Difference { kind, prior, config, state: &state, wanted: &wanted, private };
 
-        run.record_state(kind, prior);
         let is_renamed = get(prior, "name") != get(&state, "name");
         run.ensure_not_moved(kind, is_renamed.then_some(prior), Some(&wanted))?;
-        if is_renamed {
-            run.record_new_name(&state);
-        }
 
         let changed = difference.attributes(cluster, run).await;
         let mut planned = planned_state(difference, &changed);
@@ -222,10 +216,6 @@ impl Planner<'_> {
         if let Err(Invalid(problem)) = scope::ensure_same_project(cluster, kind, prior, config) {
             warnings.push((format!("{} stays in its project", kind.describe(prior)), problem));
         }
-        let earlier =
-            private.withheld.keys().filter(|name| changed.iter().all(|row| row.name != **name));
-        warnings.extend(earlier.map(|name| Reason::Earlier.warning(kind, prior, name)));
-        warnings.extend(surprises::empty_objects(changed.iter().copied(), config));
 
         if kind.name == "snapshot" && run.destroys(private.origin.as_deref().unwrap_or_default()) {
             let summary = format!(
@@ -243,8 +233,21 @@ impl Planner<'_> {
         };
 
         let mut pending = difference.pending(cluster, &current, &changed).await;
-        for (attribute, reason) in difference.withhold(cluster, run, &current, &mut pending).await {
-            warnings.push(reason.warning(kind, prior, &attribute.name));
+        let unasked = difference.take_unasked(&current, &mut pending);
+        if !unasked.is_empty() {
+            // `-replace` first plans an update, and does not say for which resources it is meant.
+            let refusal = difference.refusal(&unasked);
+            if !run.has_forced_replacements()
+                && !unasked.iter().all(|attribute| difference.is_unknown(attribute))
+            {
+                return Err(refusal.into());
+            }
+
+            let summary = format!(
+                "The apply stops at {}, unless it is replaced or its values stay",
+                kind.describe(prior)
+            );
+            warnings.push((summary, format!("Otherwise {refusal}.")));
         }
 
         let causes = pending.iter().filter(|attribute| difference.replaces(&current, attribute));
@@ -272,7 +275,7 @@ impl Planner<'_> {
             warnings = vec![replacement_warning(kind, prior, &causes)];
             warnings.extend(surprises::not_inherited(kind, &current, config));
             warnings.extend(surprises::undone_changes(kind, prior, private));
-            warnings.extend(scope::lost_limits(kind, &current, &wanted));
+            warnings.extend(scope::check_limits(cluster, kind, &current, &wanted)?);
 
             // The old snapshot is not deleted.
             if kind.name != "snapshot" {

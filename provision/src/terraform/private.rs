@@ -15,7 +15,7 @@ use super::{
 use crate::{Attribute, Change, Kind, Source, Values, get};
 
 /// The version of the schemas and of the private state. 0.1.0 wrote none, which reads as 0.
-pub(super) const VERSION: u32 = 1;
+pub(super) const VERSION: u32 = 2;
 
 /// Identifies a cluster.
 #[derive(Clone, Serialize, Deserialize)]
@@ -52,9 +52,9 @@ pub(super) struct Private {
     /// The changes by others that the state leaves out, each as its value in words.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) drift: BTreeMap<String, String>,
-    /// The attributes whose new values only the state has, each with the value that the object has kept; null for a secret.
+    /// Only from version 1, whose state could have a value that the object never got: the object's; null for a secret.
     #[serde(skip_serializing_if = "Values::is_empty")]
-    pub(super) withheld: Values,
+    withheld: Values,
     /// Whether no apply has followed the import, so that unreadable attributes are not known.
     pub(super) is_imported: bool,
     /// Only in a plan: the key of the present object, for the second half of a replacement.
@@ -78,6 +78,15 @@ impl Private {
         let private = serde_json::from_slice(bytes).unwrap_or_else(|_| Private::new());
         ensure_known(private.version.into())?;
         Ok(Private { version: VERSION, ..private })
+    }
+
+    /// Gives a state of version 1 the values that its object has kept, such as the project in which it is found.
+    pub(super) fn restore_withheld(&mut self, state: &mut Values) {
+        for (name, kept) in std::mem::take(&mut self.withheld) {
+            if !kept.is_null() {
+                state.insert(name, kept);
+            }
+        }
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -129,10 +138,6 @@ impl Private {
                 }
 
                 let is_as_configured = self.secrets.get(&name) == Some(&self.digest(value));
-                if is_as_configured {
-                    self.withheld.remove(&name);
-                }
-
                 let has_drifted = !is_as_configured
                     && self.returned.contains_key(&name)
                     && self.secrets.contains_key(&name);
@@ -198,6 +203,6 @@ pub(super) fn ensure_known(version: i64) -> Result<()> {
 }
 
 /// Returns the first bytes of a text's SHA-256, in hexadecimal.
-pub(super) fn short_digest(text: &str, bytes: usize) -> String {
+fn short_digest(text: &str, bytes: usize) -> String {
     hex::encode(&Sha256::digest(text)[..bytes])
 }

@@ -1,6 +1,7 @@
 //! Reads objects into the state: refreshes, imports and data sources.
 
 use anyhow::{Context, Result};
+use proto::convert::WHOLE_CLUSTER;
 use serde_json::Value;
 
 use super::{
@@ -86,7 +87,6 @@ pub(super) async fn refresh(
 
             private.record_returned(name, value);
             if is_same {
-                private.withheld.remove(name);
                 continue;
             }
         }
@@ -134,7 +134,7 @@ pub(super) async fn import(
 ) -> Result<Values> {
     let mut parts: Vec<_> = id.splitn(kind.key.len(), '/').collect();
     if parts.len() + 1 == kind.key.len() && kind.key.first().is_some_and(|it| it == "project") {
-        parts.insert(0, if kind.in_project { cluster.project() } else { "" });
+        parts.insert(0, cluster.project_of_new(kind).unwrap_or_default());
     }
     if parts.len() != kind.key.len() {
         let form = kind.key.join("/").to_uppercase();
@@ -144,8 +144,10 @@ pub(super) async fn import(
 
     // An image's key also finds a shared image.
     let project = text(&key, "project");
-    let is_named =
-        |found: &Values| project.is_empty() || project.eq_ignore_ascii_case(text(found, "project"));
+    let is_named = |found: &Values| {
+        ["", WHOLE_CLUSTER].contains(&project)
+            || project.eq_ignore_ascii_case(text(found, "project"))
+    };
     let object = cluster
         .read(kind, &key)
         .await?
@@ -162,8 +164,10 @@ pub(super) async fn import(
 /// Returns the state of a data source.
 pub(super) async fn look_up(cluster: &Cluster<'_>, kind: &Kind, mut key: Values) -> Result<Values> {
     key.retain(|_, value| !value.is_null());
-    if kind.in_project {
-        key.entry("project").or_insert_with(|| cluster.project().into());
+    if let Some(project) =
+        cluster.project_of_new(kind).filter(|_| kind.key.iter().any(|name| name == "project"))
+    {
+        key.entry("project").or_insert_with(|| project.into());
     }
     let found = cluster.read(kind, &key).await?;
     let mut object = found.with_context(|| format!("there is no {}", kind.describe(&key)))?;

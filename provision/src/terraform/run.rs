@@ -7,20 +7,9 @@ use anyhow::{Result, bail};
 use client::Error;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::{
-    derived::words_of,
-    journal::{Journal, Shared},
-    private::short_digest,
-    scope,
-    snapshots::Destroyed,
-    value::has_unknown,
-};
-use crate::{Invalid, Kind, Role, Shape, Values, get, mentions, text};
-
-/// The shortest value that counts as chosen by the cluster: an IPv4 address.
-const GENERATED_CHARS_MIN: usize = 7;
+use super::{journal::Journal, scope, snapshots::Destroyed};
+use crate::{Invalid, Kind, Values, get, mentions, text};
 
 /// What the run does with an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,34 +36,13 @@ pub(super) struct Need {
     pub(super) problem: String,
 }
 
-/// A replacement whose only evidence is new words in user data.
-#[derive(Serialize, Deserialize)]
-struct Edit {
-    subject: String,
-    /// The digests of these words, which may be secrets.
-    words: BTreeSet<String>,
-}
-
-/// Where a value that user data may quote comes from.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-enum Origin {
-    /// The result of a data source, without its key.
-    LookedUp,
-    /// An id, address, time or bearer that the cluster has given to a resource, or a value that others have changed.
-    State,
-    /// A name that a resource gets.
-    NewName,
-    /// The same as `State`, or the name, of an object that the apply has created, changed or deleted.
-    Applied,
-}
-
 /// Something that all processes of the run must know.
 #[derive(Serialize, Deserialize)]
 enum Fact {
-    Values(Origin, BTreeSet<String>),
+    /// The apply has reached an object.
+    Applied,
     Fate(Key, Fate),
     Need(Need),
-    Edit(Edit),
     /// A resource destroys or renames the object with this key.
     GivenUp(Key),
     /// The configuration has an object with this key.
@@ -86,6 +54,8 @@ enum Fact {
 
 pub(super) struct Run {
     memory: Mutex<Memory>,
+    /// Whether Terraform has `-replace`.
+    has_replace: bool,
 }
 
 struct Memory {
@@ -105,10 +75,9 @@ struct Memory {
 /// The sum of all processes' facts.
 #[derive(Default)]
 struct Facts {
-    values: BTreeMap<Origin, BTreeSet<String>>,
+    has_applied: bool,
     objects: BTreeMap<Key, Fate>,
     needs: Vec<Need>,
-    edits: Vec<Edit>,
     given_up: BTreeSet<Key>,
     configured: BTreeSet<Key>,
     snapshots: Vec<Destroyed>,
@@ -117,21 +86,16 @@ struct Facts {
 impl Facts {
     fn add(&mut self, fact: Fact) {
         match fact {
-            Fact::Values(origin, values) => self.values.entry(origin).or_default().extend(values),
+            Fact::Applied => self.has_applied = true,
             // Another resource may take the name of a deleted one.
             Fact::Fate(key, Fate::Deleted(_)) if self.objects.contains_key(&key) => {}
             Fact::Fate(key, fate) => drop(self.objects.insert(key, fate)),
             Fact::Need(need) => self.needs.push(need),
-            Fact::Edit(edit) => self.edits.push(edit),
             Fact::GivenUp(key) => drop(self.given_up.insert(key)),
             Fact::Configured(key) => drop(self.configured.insert(key)),
             Fact::Snapshot(snapshot) => self.snapshots.push(snapshot),
             Fact::SnapshotsTaken(keys) => self.snapshots.retain(|row| !keys.contains(&row.key)),
         }
-    }
-
-    fn values(&self, origin: Origin) -> impl Iterator<Item = &String> {
-        self.values.get(&origin).into_iter().flatten()
     }
 
     /// Takes a need that the run does not meet, and returns its error.
@@ -146,36 +110,12 @@ impl Facts {
         let index = self.needs.iter().position(is_unmet)?;
         Some(self.needs.swap_remove(index).problem)
     }
-
-    /// Takes an edit that names which were planned after it explain, and returns its error.
-    fn take_explained_edit(&mut self) -> Option<String> {
-        if self.edits.is_empty() {
-            return None;
-        }
-
-        let words = self.values(Origin::NewName).flat_map(|name| words_of(name));
-        let names = words.map(|word| digest(&word)).collect();
-        let index = self.edits.iter().position(|edit| edit.words.is_subset(&names))?;
-        Some(format!(
-            "{} would be replaced only because its user data have the name of a new object. To keep it, first apply \
-             that object with `-target`",
-            self.edits.swap_remove(index).subject
-        ))
-    }
 }
 
 impl Memory {
     fn read_journal(&mut self) {
         match self.journal.read() {
-            Ok(facts) => {
-                for shared in facts {
-                    match shared {
-                        Shared::OfThisCluster(fact)
-                        | Shared::OfAnotherCluster(fact @ Fact::Values(..)) => self.facts.add(fact),
-                        Shared::OfAnotherCluster(_) => {}
-                    }
-                }
-            }
+            Ok(facts) => facts.into_iter().for_each(|fact| self.facts.add(fact)),
             Err(error) => self.failure = Some(error.to_string()),
         }
     }
@@ -186,20 +126,6 @@ impl Memory {
         }
         self.read_journal();
     }
-
-    fn share_values(&mut self, origin: Origin, mut values: BTreeSet<String>) {
-        // No file gets a bearer.
-        let bearers = values.extract_if(.., |value| value.starts_with("nct.")).collect();
-        self.facts.add(Fact::Values(origin, bearers));
-
-        if !values.is_empty() {
-            self.share(Fact::Values(origin, values));
-        }
-    }
-}
-
-fn digest(word: &str) -> String {
-    short_digest(word, 4)
 }
 
 /// Like [`key`], but a snapshot's name has that of its VM. A project counts only if the name is unique within it.
@@ -209,85 +135,41 @@ fn whole_key(kind: &Kind, object: &Values) -> Key {
     (kind.name.clone(), kind.short_name(object).to_lowercase(), project.to_lowercase())
 }
 
-pub(super) fn add_texts(texts: &mut BTreeSet<String>, value: &Value) {
-    match value {
-        Value::String(text) => drop(texts.insert(text.clone())),
-        Value::Array(items) => items.iter().for_each(|item| add_texts(texts, item)),
-        Value::Object(fields) => fields.values().for_each(|field| add_texts(texts, field)),
-        Value::Null | Value::Bool(_) | Value::Number(_) => {}
-    }
-}
-
-/// Returns the values in which `new` differs from `old`. Numeric outputs are left out, since they match by chance.
-fn new_values(kind: &Kind, old: &Values, new: &Values) -> BTreeSet<String> {
-    let mut values = BTreeSet::new();
-    let differing = kind.attributes.iter().filter(|row| get(old, &row.name) != get(new, &row.name));
-    for attribute in differing.filter(|row| !row.input.secret) {
-        let value = get(new, &attribute.name);
-        add_texts(&mut values, value);
-        if let (Shape::Map(_), Value::Object(entries)) = (&attribute.shape, value) {
-            values.extend(entries.keys().cloned());
-        }
-
-        // As `jsonencode` writes it.
-        if value.is_array()
-            || value.is_object()
-            || (attribute.role == Role::Input && value.is_number())
-        {
-            let mut value = value.clone();
-            value.sort_all_objects();
-            values.insert(value.to_string());
-        }
-    }
-    values
-}
-
 fn key(kind: &Kind, object: &Values) -> Key {
     let last = kind.key.last().map_or("", |name| text(object, name));
     (kind.name.clone(), last.to_owned(), text(object, "project").to_owned())
 }
 
-/// Returns the values of a state that the cluster has chosen, and that no user would type by chance.
-fn generated_values(kind: &Kind, state: &Values) -> BTreeSet<String> {
-    let mut values = BTreeSet::new();
-    for attribute in &kind.attributes {
-        let is_chosen = attribute.input.chosen && attribute.input.refers.is_empty();
-        if attribute.role == Role::Stable || is_chosen {
-            add_texts(&mut values, get(state, &attribute.name));
-        }
-    }
-
-    values.retain(|value| {
-        value.len() >= GENERATED_CHARS_MIN && value.contains(|char: char| char.is_ascii_digit())
-    });
-    values
-}
-
-/// Whether Terraform was started with `-refresh=false`. Its protocol does not say so.
-fn skips_refresh() -> bool {
+/// Returns the options with which Terraform plans or applies, without their dashes. Its protocol does not have them.
+fn options() -> Vec<String> {
     let path = format!("/proc/{}/cmdline", std::os::unix::process::parent_id());
     let line = std::fs::read_to_string(path).unwrap_or_default();
     let command = line.split('\0').find(|word| ["plan", "apply"].contains(word));
-    let Some(command) = command else { return false };
+    let Some(command) = command else { return Vec::new() };
 
     let variable = |name: &str| std::env::var(name).unwrap_or_default();
     let more = [variable("TF_CLI_ARGS"), variable(&format!("TF_CLI_ARGS_{command}"))].join(" ");
-    let mut words = line.split('\0').chain(more.split_whitespace());
-    words.any(|word| word.trim_start_matches('-') == "refresh=false")
+    let words = line.split('\0').chain(more.split_whitespace());
+    words
+        .filter(|word| word.starts_with('-'))
+        .map(|word| word.trim_start_matches('-').to_owned())
+        .collect()
 }
 
 impl Run {
     pub(super) fn new(journal: Journal) -> Run {
+        let options = options();
         let memory = Memory {
             journal,
             failure: None,
             facts: Facts::default(),
-            plans_without_refresh: skips_refresh(),
+            plans_without_refresh: options.iter().any(|option| option == "refresh=false"),
             ended: BTreeMap::new(),
             refreshed: BTreeSet::new(),
             encrypted: BTreeSet::new(),
         };
-        Run { memory: Mutex::new(memory) }
+        let has_replace = options.iter().any(|option| option.split('=').next() == Some("replace"));
+        Run { memory: Mutex::new(memory), has_replace }
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -309,10 +191,13 @@ impl Run {
         Ok(memory.failure.is_none() && memory.journal.has_all_ended())
     }
 
-    pub(super) fn record_refresh(&self, kind: &Kind, old: &Values, new: &Values) {
-        let mut memory = self.memory();
-        memory.refreshed.insert(whole_key(kind, new));
-        memory.share_values(Origin::State, new_values(kind, old, new));
+    pub(super) fn record_refresh(&self, kind: &Kind, state: &Values) {
+        self.memory().refreshed.insert(whole_key(kind, state));
+    }
+
+    /// Whether the user has asked for the replacement of some resource.
+    pub(super) const fn has_forced_replacements(&self) -> bool {
+        self.has_replace
     }
 
     /// Whether this is the plan that the user sees. Terraform plans again in the apply, with all values known and
@@ -326,27 +211,14 @@ impl Run {
         self.memory().plans_without_refresh = false;
     }
 
-    /// Records the state of a resource. An earlier run may have changed it, and not reached those that quote it.
-    pub(super) fn record_state(&self, kind: &Kind, state: &Values) {
-        self.memory().share_values(Origin::State, generated_values(kind, state));
-    }
-
-    /// Records an object that the apply creates or deletes, or its state before an update.
-    pub(super) fn record_applied(&self, kind: &Kind, state: &Values) {
-        let mut values = generated_values(kind, state);
-        add_texts(&mut values, get(state, "name"));
-        self.memory().share_values(Origin::Applied, values);
-    }
-
-    /// Returns the names of the objects that the apply has reached, and the values that the cluster has chosen for them.
-    pub(super) fn applied(&self) -> BTreeSet<String> {
-        self.memory().facts.values(Origin::Applied).cloned().collect()
+    pub(super) fn record_applied(&self) {
+        self.memory().share(Fact::Applied);
     }
 
     /// Whether the apply has reached an object. It plans a deletion again only under `create_before_destroy`, after the
     /// successor's creation.
     pub(super) fn has_applied(&self) -> bool {
-        self.memory().facts.values(Origin::Applied).next().is_some()
+        self.memory().facts.has_applied
     }
 
     /// Records a resource whose object the refresh has not found.
@@ -365,14 +237,6 @@ impl Run {
         self.memory().share(Fact::Need(need));
     }
 
-    /// Records that these new words in its user data replace an object.
-    pub(super) fn record_edit(&self, subject: String, words: &BTreeSet<String>) {
-        if !words.is_empty() {
-            let words = words.iter().map(|word| digest(word)).collect();
-            self.memory().share(Fact::Edit(Edit { subject, words }));
-        }
-    }
-
     /// Refuses a run in which the plans of two resources conflict. Terraform may plan the two in any order.
     pub(super) fn ensure_no_conflict(&self) -> Result<()> {
         let mut memory = self.memory();
@@ -381,35 +245,7 @@ impl Run {
         }
 
         // One error is enough to fail the plan.
-        let facts = &mut memory.facts;
-        let conflict = facts.take_unmet_need().or_else(|| facts.take_explained_edit());
-        conflict.map_or(Ok(()), |problem| Err(Invalid(problem).into()))
-    }
-
-    pub(super) fn record_look_up(&self, kind: &Kind, key: &Values, object: &Values) {
-        self.memory().share_values(Origin::LookedUp, new_values(kind, key, object));
-    }
-
-    pub(super) fn has_data_sources(&self) -> bool {
-        self.memory().facts.values(Origin::LookedUp).next().is_some()
-    }
-
-    /// Whether a data source has returned this value.
-    pub(super) fn has_looked_up(&self, value: &str) -> bool {
-        self.memory().facts.values(Origin::LookedUp).any(|other| other == value)
-    }
-
-    /// Records the name of a new or renamed object, if it is known.
-    pub(super) fn record_new_name(&self, state: &Values) {
-        let name = get(state, "name");
-        if let Some(name) = name.as_str().filter(|_| !has_unknown(name)) {
-            self.memory().share_values(Origin::NewName, BTreeSet::from([name.to_owned()]));
-        }
-    }
-
-    /// Returns the values that may have reached user data without an edit of them.
-    pub(super) fn quotable(&self) -> BTreeSet<String> {
-        self.memory().facts.values.values().flatten().cloned().collect()
+        memory.facts.take_unmet_need().map_or(Ok(()), |problem| Err(Invalid(problem).into()))
     }
 
     pub(super) fn record_deleted(&self, kind: &Kind, object: &Values) {

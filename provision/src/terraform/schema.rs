@@ -4,9 +4,11 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{
+    dynamic::{self, is_dynamic},
     plugin::{self, nested::Nesting},
     private::VERSION,
-    value, vm,
+    value::{self, untyped},
+    vm,
 };
 use crate::{Attribute, Change, Kind, Role, Shape, Source, Values};
 
@@ -14,6 +16,7 @@ use crate::{Attribute, Change, Kind, Role, Shape, Source, Values};
 pub(super) const SECRETS_VERSION: &str = "secrets_version";
 /// The provider's setting that lets a state move to another cluster.
 pub(super) const FORMER_CLUSTERS: &str = "former_clusters";
+pub(super) const ACCEPT_LOSSES: &str = "accept_losses";
 /// Terraform reserves the first name, so the attribute has the second.
 const RENAMED: (&str, &str) = ("provider", "provider_name");
 
@@ -35,7 +38,7 @@ pub(super) struct Field {
     pub(super) description: String,
     pub(super) shape: Shape<Field>,
     pub(super) usage: Usage,
-    is_sensitive: bool,
+    pub(super) is_sensitive: bool,
 }
 
 impl Field {
@@ -72,6 +75,7 @@ impl Field {
             nesting: nesting.into(),
         };
         let nested = match &self.shape {
+            _ if is_dynamic(self) => None,
             Shape::Object(_) => Some(nested(Nesting::Single)),
             Shape::List(item) if matches!(**item, Shape::Object(_)) => Some(nested(Nesting::List)),
             Shape::Map(item) if matches!(**item, Shape::Object(_)) => Some(nested(Nesting::Map)),
@@ -86,6 +90,8 @@ impl Field {
             name: self.name.clone(),
             r#type: if nested.is_some() {
                 Vec::new()
+            } else if is_dynamic(self) {
+                json!("dynamic").to_string().into()
             } else {
                 type_of(&self.shape).to_string().into()
             },
@@ -146,9 +152,9 @@ fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
     let timing = match attribute.input.change {
         Change::NextStart if !is_nested => " A change needs a restart.",
         Change::Never if is_check_of_creation(attribute) => " It applies only to the creation.",
-        Change::Never if !is_nested => " A change replaces the object.",
+        Change::Never if !is_nested => " A change needs a new object.",
         Change::Grows if !is_nested && matches!(attribute.shape, Shape::Bool) => {
-            " It is turned on in place; `false` then replaces the object."
+            " It is turned on in place; `false` then needs a new object."
         }
         Change::Grows if !is_nested => " It never shrinks.",
         Change::Undeclared | Change::Live | Change::NextStart | Change::Never | Change::Grows => "",
@@ -196,7 +202,7 @@ impl Schema {
             ("context", "A context of the command line, instead of an access file."),
             (
                 "project",
-                "The project of objects that name none. Default: that of the command line.",
+                "The project of new objects that name none. Default: that of the command line.",
             ),
         ];
         let mut fields =
@@ -205,6 +211,11 @@ impl Schema {
             FORMER_CLUSTERS,
             Shape::List(Shape::Text.into()),
             "The ids of clusters whose objects are now in this one, as after the failover of a site.",
+        ));
+        fields.push(Field::local(
+            ACCEPT_LOSSES,
+            Shape::List(Shape::Text.into()),
+            "The losses that changes may have although they cannot be undone, such as firewall or backups.",
         ));
         Schema { description: String::new(), fields }
     }
@@ -252,25 +263,82 @@ impl Schema {
         }
     }
 
-    /// Encodes an object with exactly the schema's attributes, and without its write-only values.
-    pub(super) fn encode(&self, values: Option<Values>) -> Option<plugin::Encoded> {
+    /// Encodes an object with exactly the schema's attributes, and without its write-only values. A dynamic value gets
+    /// the form that it has in the first of `sources` with an equal one.
+    pub(super) fn encode(
+        &self,
+        values: Option<Values>,
+        sources: &[&Decoded],
+    ) -> Option<plugin::Encoded> {
+        let sources: Vec<_> = sources.iter().map(|source| &source.raw).collect();
         let object = values.map(|mut values| {
             let renamed = values.remove(RENAMED.0);
             values.extend(renamed.map(|value| (RENAMED.1.to_owned(), value)));
-            conform_fields(&self.fields, &values.into())
+            conform_fields(&self.fields, &values.into(), &sources)
         });
         Some(plugin::Encoded { msgpack: value::encode(&object.unwrap_or_default()) })
     }
+
+    /// Decodes an object, and checks its dynamic values.
+    pub(super) fn decode(&self, encoded: Option<&plugin::Encoded>) -> Result<Decoded> {
+        self.read(value::decode(encoded.map_or(&[], |it| &it.msgpack))?)
+    }
+
+    /// Reads a stored state. Since version 2, its dynamic values have their types.
+    pub(super) fn read_stored(&self, json: &[u8], version: i64) -> Result<Decoded> {
+        fn mark_types(fields: &[Field], object: &mut Value) {
+            for field in fields {
+                let Some(stored) = object.get_mut(&field.name).filter(|value| value.is_object())
+                else {
+                    continue;
+                };
+                if is_dynamic(field) {
+                    *stored = value::typed(&stored["type"], stored["value"].clone());
+                } else {
+                    mark_types(field.shape.fields(), stored);
+                }
+            }
+        }
+
+        let mut stored = serde_json::from_slice(json)?;
+        if version < 2 {
+            stored = conform_fields(&self.fields, &stored, &[]);
+        } else {
+            mark_types(&self.fields, &mut stored);
+        }
+        self.read(stored)
+    }
+
+    fn read(&self, raw: Value) -> Result<Decoded> {
+        fn convert(fields: &[Field], object: &mut Value, prefix: &str) -> Result<()> {
+            for field in fields {
+                let Some(value) = object.get_mut(&field.name) else { continue };
+                let path = format!("{prefix}{}", field.name);
+                if is_dynamic(field) {
+                    *value = dynamic::convert(&field.shape, value, &path)?;
+                } else {
+                    convert(field.shape.fields(), value, &format!("{path}."))?;
+                }
+            }
+            Ok(())
+        }
+
+        let mut plain = untyped(&raw);
+        convert(&self.fields, &mut plain, "")?;
+
+        let Value::Object(mut values) = plain else { return Ok(Decoded { values: None, raw }) };
+        let renamed = values.remove(RENAMED.1);
+        values.extend(renamed.map(|value| (RENAMED.0.to_owned(), value)));
+        Ok(Decoded { values: Some(values), raw })
+    }
 }
 
-/// Decodes an object; `None` if it does not exist.
-pub(super) fn decode(encoded: Option<&plugin::Encoded>) -> Result<Option<Values>> {
-    let Value::Object(mut values) = value::decode(encoded.map_or(&[], |it| &it.msgpack))? else {
-        return Ok(None);
-    };
-    let renamed = values.remove(RENAMED.1);
-    values.extend(renamed.map(|value| (RENAMED.0.to_owned(), value)));
-    Ok(Some(values))
+/// An object that Terraform has sent.
+pub(super) struct Decoded {
+    /// `None` if it does not exist.
+    pub(super) values: Option<Values>,
+    /// The object as it came, with the types of its dynamic values.
+    raw: Value,
 }
 
 /// Returns Terraform's name for an attribute.
@@ -283,24 +351,41 @@ pub(super) fn type_name(kind: &Kind) -> String {
     format!("novacron_{}", kind.name.replace('-', "_"))
 }
 
-fn conform_fields(fields: &[Field], object: &Value) -> Value {
-    let value = |it: &Field| match it.usage {
-        Usage::WriteOnly => Value::Null,
-        Usage::Required | Usage::Optional | Usage::Defaulted | Usage::Computed => {
-            conform(&it.shape, &object[&it.name])
+fn conform_fields(fields: &[Field], object: &Value, sources: &[&Value]) -> Value {
+    let value = |field: &Field| {
+        let sources: Vec<_> = sources.iter().map(|source| &source[&field.name]).collect();
+        let value = conform(&field.shape, &object[&field.name], &sources);
+
+        if field.usage == Usage::WriteOnly {
+            Value::Null
+        } else if is_dynamic(field) {
+            with_type(field, &value, &sources)
+        } else {
+            value
         }
     };
-    fields.iter().map(|it| (it.name.clone(), value(it))).collect()
+    fields.iter().map(|field| (field.name.clone(), value(field))).collect()
 }
 
-fn conform(shape: &Shape<Field>, value: &Value) -> Value {
+/// Returns a dynamic value as a source has it, or else as a literal.
+fn with_type(field: &Field, value: &Value, sources: &[&Value]) -> Value {
+    let read = |raw: &Value| dynamic::convert(&field.shape, &untyped(raw), "").ok();
+    let wanted = read(value);
+
+    // Terraform accepts no other null than that of the configuration, which is the last source of a plan.
+    let mut equal = sources.iter().filter(|source| wanted.is_some() && read(source) == wanted);
+    let found = if value.is_null() { equal.next_back() } else { equal.next() };
+    found.map_or_else(|| dynamic::as_literal(&untyped(value)), |source| Value::clone(source))
+}
+
+fn conform(shape: &Shape<Field>, value: &Value, sources: &[&Value]) -> Value {
     match (shape, value) {
-        (Shape::Object(fields), Value::Object(_)) => conform_fields(fields, value),
+        (Shape::Object(fields), Value::Object(_)) => conform_fields(fields, value, sources),
         (Shape::List(item), Value::Array(items)) => {
-            items.iter().map(|it| conform(item, it)).collect()
+            items.iter().map(|it| conform(item, it, &[])).collect()
         }
         (Shape::Map(item), Value::Object(entries)) => {
-            entries.iter().map(|(name, it)| (name.clone(), conform(item, it))).collect()
+            entries.iter().map(|(name, it)| (name.clone(), conform(item, it, &[]))).collect()
         }
         _ => value.clone(),
     }

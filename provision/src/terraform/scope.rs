@@ -1,5 +1,6 @@
 //! Keeps a successor from getting another project, or more rights, unnoticed.
 
+use proto::{convert::WHOLE_CLUSTER, v1};
 use serde_json::Value;
 
 use super::{Warning, value::has_unknown};
@@ -16,10 +17,10 @@ pub(super) fn default_project<'a>(
     kind: &Kind,
     config: &Values,
 ) -> &'a str {
-    if kind.in_project || !get(config, "from_vm").is_null() {
-        cluster.project()
+    if get(config, "from_vm").is_null() {
+        cluster.project_of_new(kind).or(cluster.caller_project()).unwrap_or_default()
     } else {
-        cluster.caller_project().unwrap_or_default()
+        cluster.project()
     }
 }
 
@@ -36,14 +37,14 @@ pub(super) fn ensure_same_project(
     let present = text(old, "project");
     let default = default_project(cluster, kind, config);
 
-    let is_same = present.is_empty() || present.eq_ignore_ascii_case(default);
+    let is_same = ["", WHOLE_CLUSTER].contains(&present) || present.eq_ignore_ascii_case(default);
     if !is_kept || is_same || !get(config, "project").is_null() {
         return Ok(());
     }
 
-    let place = match default {
-        "" => "the whole cluster".to_owned(),
-        project => format!("project {project}"),
+    let (place, default) = match default {
+        "" => ("the whole cluster".to_owned(), WHOLE_CLUSTER),
+        project => (format!("project {project}"), project),
     };
     Err(Invalid(format!(
         "{} is in project {present}, but the file names none, so its successor would belong to {place}; set \
@@ -52,15 +53,22 @@ pub(super) fn ensure_same_project(
     )))
 }
 
-/// Warns of each limit of a credential or member that its successor lacks.
-pub(super) fn lost_limits(kind: &Kind, old: &Values, wanted: &Values) -> Vec<Warning> {
+/// Refuses the successor of a credential or member that lacks one of its limits, or warns of it if that is accepted.
+/// The cluster sees only a deletion and a creation.
+pub(super) fn check_limits(
+    cluster: &Cluster<'_>,
+    kind: &Kind,
+    old: &Values,
+    wanted: &Values,
+) -> Result<Option<Warning>, Invalid> {
     if !has_rights(kind) {
-        return Vec::new();
+        return Ok(None);
     }
 
     let mut limits = Vec::new();
     for name in ["project", "only"] {
-        if !text(old, name).is_empty() && text(wanted, name).is_empty() {
+        let limits_it = |values: &Values| !["", WHOLE_CLUSTER].contains(&text(values, name));
+        if limits_it(old) && !limits_it(wanted) {
             limits.push(format!("{name} = {}", get(old, name)));
         }
     }
@@ -72,6 +80,16 @@ pub(super) fn lost_limits(kind: &Kind, old: &Values, wanted: &Values) -> Vec<War
         }
     }
 
+    if limits.is_empty() {
+        return Ok(None);
+    }
+
     let summary = format!("The successor of {} has wider rights", kind.describe(old));
-    limits.iter().map(|limit| (summary.clone(), format!("It lacks the limit `{limit}`."))).collect()
+    let detail = format!("It lacks the limit `{}`.", limits.join("`, `"));
+    let loss = v1::Loss { what: "scope".to_owned(), needs_acceptance: true, ..Default::default() };
+    if cluster.client().is_refused_for(&loss) {
+        let remedy = "To accept that, add \"scope\" to the provider's `accept_losses`";
+        return Err(Invalid(format!("{summary}. {detail} {remedy}")));
+    }
+    Ok(Some((summary, detail)))
 }

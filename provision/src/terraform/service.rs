@@ -10,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use client::v1::{self, clusters_client::ClustersClient};
 use futures_util::future::LocalBoxFuture;
 use prost::Message;
+use serde_json::Value;
 use tokio::sync::watch;
 
 use super::{
@@ -22,11 +23,11 @@ use super::{
     private::{ClusterName, Private, ensure_known},
     refresh,
     run::Run,
-    schema::{FORMER_CLUSTERS, Schema, decode, field_name, type_name},
+    schema::{ACCEPT_LOSSES, FORMER_CLUSTERS, Schema, field_name, type_name},
     snapshots,
     value::has_unknown,
 };
-use crate::{Cluster, Connection, Kind, Values, get, text};
+use crate::{Cluster, Connection, Kind, get, text};
 
 /// The longest time for the work at the end of a run.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(60);
@@ -40,6 +41,8 @@ pub struct Selection {
     pub context: Option<String>,
     /// The project of objects that name none.
     pub project: Option<String>,
+    /// As in `Mutation.accept_losses`.
+    pub accept_losses: Vec<String>,
 }
 
 /// Connects to the selected cluster.
@@ -100,17 +103,19 @@ fn schemas() -> plugin::SchemaResponse {
 }
 
 fn validate(request: &plugin::ConfigRequest) -> Result<()> {
-    let config = decode(request.config.as_ref())?.unwrap_or_default();
-    Ok(config::validate(find(&request.type_name)?, &config)?)
+    let kind = find(&request.type_name)?;
+    let config = Schema::of_resource(kind).decode(request.config.as_ref())?;
+    Ok(config::validate(kind, &config.values.unwrap_or_default())?)
 }
 
 /// A later release may have more attributes, and refreshes them next.
 fn upgrade(request: plugin::UpgradeRequest) -> Result<plugin::StateResponse> {
     ensure_known(request.version)?;
 
-    let stored = serde_json::from_slice(&request.state.unwrap_or_default().json)?;
+    let schema = Schema::of_resource(find(&request.type_name)?);
+    let stored = schema.read_stored(&request.state.unwrap_or_default().json, request.version)?;
     Ok(plugin::StateResponse {
-        state: Schema::of_resource(find(&request.type_name)?).encode(stored),
+        state: schema.encode(stored.values.clone(), &[&stored]),
         ..Default::default()
     })
 }
@@ -213,16 +218,29 @@ impl Provider {
     }
 
     async fn configure(&self, request: plugin::ConfigureRequest) -> Result<()> {
-        let config = decode(request.config.as_ref())?.unwrap_or_default();
+        let config =
+            Schema::of_provider().decode(request.config.as_ref())?.values.unwrap_or_default();
         ensure!(
             !config.values().any(has_unknown),
             "the provider's settings must be known before the apply"
         );
+        ensure!(
+            *get(&config, "project") != "",
+            "the provider's `project` is empty; name one, or leave it out"
+        );
+
+        let words =
+            |name| get(&config, name).as_array().into_iter().flatten().filter_map(Value::as_str);
+        let accept_losses = words(ACCEPT_LOSSES).map(str::to_owned).collect();
         let [access, context, project] = ["access", "context", "project"]
             .map(|name| Some(text(&config, name).to_owned()).filter(|it| !it.is_empty()));
-        let connection =
-            (self.connect)(Selection { access: access.map(PathBuf::from), context, project })
-                .await?;
+        let connection = (self.connect)(Selection {
+            access: access.map(PathBuf::from),
+            context,
+            project,
+            accept_losses,
+        })
+        .await?;
 
         let request = v1::GetClusterRequest {
             freshness: Some(v1::Freshness { stale: true, ..Default::default() }),
@@ -233,8 +251,7 @@ impl Provider {
         let v1::Cluster { id, name, .. } = cluster.await?;
         self.run.configure(serde_json::to_string(&config)?, id.clone())?;
 
-        let former = get(&config, FORMER_CLUSTERS).as_array().into_iter().flatten();
-        let former = former.filter_map(|id| id.as_str()).map(str::to_lowercase).collect();
+        let former = words(FORMER_CLUSTERS).map(str::to_lowercase).collect();
         self.selected.get_or_init(|| Selected {
             connection,
             name: ClusterName { id, name },
@@ -246,19 +263,22 @@ impl Provider {
     async fn read(&self, request: plugin::ReadRequest) -> Result<plugin::StateResponse> {
         let kind = find(&request.type_name)?;
         let cluster = Cluster::new(self.connection()?, None);
-        let old = decode(request.state.as_ref())?.unwrap_or_default();
+        let schema = Schema::of_resource(kind);
+        let stored = schema.decode(request.state.as_ref())?;
+        let mut old = stored.values.clone().unwrap_or_default();
         let mut private = self.private(&request.private)?;
         private.replaced = None;
+        private.restore_withheld(&mut old);
 
         let mut warnings = Vec::new();
         let state = refresh::refresh(&cluster, kind, &old, &mut private, &mut warnings).await?;
         match &state {
-            Some(new) => self.run.record_refresh(kind, &old, new),
+            Some(new) => self.run.record_refresh(kind, new),
             None => self.run.record_ended(kind, &old),
         }
 
         Ok(plugin::StateResponse {
-            state: Schema::of_resource(kind).encode(state),
+            state: schema.encode(state, &[&stored]),
             private: private.encode(),
             diagnostics: diagnostics(&Ok(()), warnings),
         })
@@ -266,14 +286,11 @@ impl Provider {
 
     async fn look_up(&self, request: plugin::ConfigRequest) -> Result<plugin::StateResponse> {
         let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
-        let key = decode(request.config.as_ref())?.unwrap_or_default();
-        let object = refresh::look_up(&cluster, kind, key.clone()).await?;
-        self.run.record_look_up(kind, &key, &object);
+        let schema = Schema::of_data_source(kind);
+        let key = schema.decode(request.config.as_ref())?.values.unwrap_or_default();
+        let object = refresh::look_up(&cluster, kind, key).await?;
 
-        Ok(plugin::StateResponse {
-            state: Schema::of_data_source(kind).encode(Some(object)),
-            ..Default::default()
-        })
+        Ok(plugin::StateResponse { state: schema.encode(Some(object), &[]), ..Default::default() })
     }
 
     async fn import(
@@ -283,7 +300,7 @@ impl Provider {
         let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
         let mut private = self.private(&[])?;
         let state = Schema::of_resource(kind)
-            .encode(Some(refresh::import(&cluster, kind, &request.id, &mut private).await?));
+            .encode(Some(refresh::import(&cluster, kind, &request.id, &mut private).await?), &[]);
         Ok(plugin::import_response::Imported {
             type_name: request.type_name,
             state,
@@ -294,19 +311,20 @@ impl Provider {
     async fn plan(&self, request: plugin::ChangeRequest) -> Result<plugin::PlanResponse> {
         let kind = find(&request.type_name)?;
         let cluster = Cluster::new(self.connection()?, None);
-        let prior = decode(request.prior.as_ref())?;
-        let config = decode(request.config.as_ref())?;
+        let schema = Schema::of_resource(kind);
+        let prior = schema.decode(request.prior.as_ref())?;
+        let config = schema.decode(request.config.as_ref())?;
         let mut private = self.private(&request.private)?;
 
         let planner = Planner { cluster: &cluster, run: &self.run, kind, private: &private };
         let Plan { state, replaces, warnings, shown_losses, is_superseded } =
-            planner.plan(prior.as_ref(), config.as_ref()).await?;
+            planner.plan(prior.values.as_ref(), config.values.as_ref()).await?;
         self.run.ensure_no_conflict()?;
         private.shown_losses = shown_losses;
         private.is_superseded = is_superseded;
 
         // If Terraform replaces the object, it plans the successor with this private state.
-        private.replaced = prior.map(|mut key| {
+        private.replaced = prior.values.clone().map(|mut key| {
             key.retain(|name, _| name == "id" || kind.key.contains(name));
             key
         });
@@ -315,7 +333,7 @@ impl Provider {
             steps: vec![plugin::path::Step { attribute: field_name(name).to_owned() }],
         };
         Ok(plugin::PlanResponse {
-            planned: Schema::of_resource(kind).encode(state),
+            planned: schema.encode(state, &[&prior, &config]),
             replaces: replaces.iter().map(path).collect(),
             private: private.encode(),
             diagnostics: diagnostics(&Ok(()), warnings),
@@ -324,8 +342,11 @@ impl Provider {
 
     async fn apply(&self, request: plugin::ChangeRequest) -> Result<plugin::ApplyResponse> {
         let kind = find(&request.type_name)?;
-        let state = decode(request.prior.as_ref())?;
-        let config: Values = decode(request.config.as_ref())?.unwrap_or_default();
+        let schema = Schema::of_resource(kind);
+        let prior = schema.decode(request.prior.as_ref())?;
+        let planned = schema.decode(request.planned.as_ref())?;
+        let config = schema.decode(request.config.as_ref())?.values.unwrap_or_default();
+        let state = prior.values.clone();
 
         // A replacement is given the private state of its predecessor.
         let mut private = self.private(if state.is_some() { &request.private } else { &[] })?;
@@ -343,9 +364,9 @@ impl Provider {
             warnings: Vec::new(),
         };
 
-        let result = apply.carry_out(decode(request.planned.as_ref())?, &config).await;
+        let result = apply.carry_out(planned.values.clone(), &config).await;
         Ok(plugin::ApplyResponse {
-            state: Schema::of_resource(kind).encode(apply.state),
+            state: schema.encode(apply.state, &[&planned]),
             private: apply.private.encode(),
             diagnostics: diagnostics(&result, apply.warnings),
         })

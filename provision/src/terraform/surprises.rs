@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{Warning, config::inherits_encryption, private::Private, value::is_absent};
-use crate::{Attribute, Change, Kind, Shape, Values, get, text};
+use crate::{Attribute, Change, Kind, Values, get, text};
 
 /// Warns of a default that differs from that of the command line, or that the command line would refuse.
 pub(super) fn of_new_object(kind: &Kind, config: &Values) -> Option<Warning> {
@@ -11,13 +11,10 @@ pub(super) fn of_new_object(kind: &Kind, config: &Values) -> Option<Warning> {
     let (effect, remedy) = match kind.name.as_str() {
         "vm" if text(config, "os") == "windows" && lacks(&["firmware", "tpm"]) => (
             "gets a BIOS and no TPM",
-            "Windows 11 needs `firmware = \"uefi-secure\"`, `tpm = true` and `hardware_version = 2`.",
+            "Windows 11 needs `firmware = \"uefi-secure\"` and `tpm = true`.",
         ),
         "vm-group" if lacks(&["min", "schedule"]) => {
             ("may have no VM", "`min` is 0 unless you set it.")
-        }
-        "firewall" if lacks(&["from", "from_prefixes", "ports"]) => {
-            ("accepts every source on all ports", "Set `from`, `from_prefixes` or `ports`.")
         }
         _ => return None,
     };
@@ -58,26 +55,6 @@ pub(super) fn wider_firewall(
         let summary = format!("{subject} may accept more connections with the file's `{name}`");
         let value = get(&old, name);
         (summary, format!("It is {value} now. If others have narrowed it, put that into the file."))
-    });
-    warnings.collect()
-}
-
-/// Warns of the objects that arrive without any key. Terraform drops the keys that a schema lacks, and says nothing.
-pub(super) fn empty_objects<'a>(
-    attributes: impl Iterator<Item = &'a Attribute>,
-    config: &Values,
-) -> Vec<Warning> {
-    let is_empty = |attribute: &&Attribute| {
-        let fields = get(config, &attribute.name).as_object();
-        matches!(attribute.shape, Shape::Object(_))
-            && !attribute.input.secret
-            && fields.is_some_and(|fields| fields.values().all(Value::is_null))
-    };
-
-    let warnings = attributes.filter(is_empty).map(|attribute| {
-        let keys: Vec<_> = attribute.inputs().map(|field| format!("`{}`", field.name)).collect();
-        let summary = format!("`{}` has none of its keys, so it sets no limit", attribute.name);
-        (summary, format!("Terraform drops unknown keys. It knows {}.", keys.join(", ")))
     });
     warnings.collect()
 }

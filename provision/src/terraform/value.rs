@@ -8,15 +8,39 @@ use serde::{
     de::{MapAccess, SeqAccess, Visitor},
 };
 use serde_bytes::{ByteBuf, Bytes};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::Values;
 
 /// Stands for a value that is known only after the apply. No field accepts this text, since it has a NUL.
 const UNKNOWN: &str = "\0unknown";
 
+/// The keys of an object that stands for a value with its type, as an attribute without a type has it.
+const TYPE: &str = "\0type";
+const VALUE: &str = "\0value";
+
 pub(super) fn unknown() -> Value {
     UNKNOWN.into()
+}
+
+pub(super) fn is_unknown(value: &Value) -> bool {
+    *value == UNKNOWN
+}
+
+pub(super) fn typed(type_of_value: &Value, value: Value) -> Value {
+    json!({TYPE: type_of_value.to_string(), VALUE: value})
+}
+
+/// Returns a decoded value without the types of its parts.
+pub(super) fn untyped(value: &Value) -> Value {
+    match value {
+        Value::Object(fields) if fields.contains_key(TYPE) => untyped(&value[VALUE]),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, field)| (name.clone(), untyped(field))).collect()
+        }
+        Value::Array(items) => items.iter().map(untyped).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value.clone(),
+    }
 }
 
 /// Whether the value or a part of it is unknown.
@@ -87,6 +111,9 @@ impl Serialize for Encoded<'_> {
                 rmp_serde::MSGPACK_EXT_STRUCT_NAME,
                 &(0_i8, Bytes::new(&[0])),
             ),
+            Value::Object(fields) if let Some(Value::String(type_of_value)) = fields.get(TYPE) => {
+                (Bytes::new(type_of_value.as_bytes()), Encoded(&self.0[VALUE])).serialize(to)
+            }
             Value::Array(items) => to.collect_seq(items.iter().map(Encoded)),
             Value::Object(fields) => {
                 to.collect_map(fields.iter().map(|(name, it)| (name, Encoded(it))))
@@ -129,6 +156,11 @@ impl<'de> Visitor<'de> for ValueVisitor {
         Ok(Value::Null)
     }
 
+    /// Only the type before a value is sent as bytes.
+    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<Value, E> {
+        Ok(json!({TYPE: String::from_utf8_lossy(bytes)}))
+    }
+
     /// Every extension type is an unknown value.
     fn visit_newtype_struct<D: Deserializer<'de>>(self, from: D) -> Result<Value, D::Error> {
         <(i8, ByteBuf)>::deserialize(from).map(|_| unknown())
@@ -138,6 +170,14 @@ impl<'de> Visitor<'de> for ValueVisitor {
         let mut items = Vec::new();
         while let Some(Decoded(item)) = from.next_element()? {
             items.push(item);
+        }
+
+        if let [Value::Object(header), value] = &mut items[..]
+            && header.contains_key(TYPE)
+            && !header.contains_key(VALUE)
+        {
+            header.insert(VALUE.to_owned(), value.take());
+            return Ok(items.swap_remove(0));
         }
         Ok(items.into())
     }

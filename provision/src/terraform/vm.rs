@@ -39,7 +39,7 @@ pub(super) fn fields(kind: &Kind) -> Vec<Field> {
             ),
             text(
                 "on_image_change",
-                "replace, rebuild or ignore: the effect of a new image or new user data. Default: replace.",
+                "replace, rebuild or ignore: the effect of a new image or new user data. Without it, the plan fails.",
             ),
             Field::local("restart", Shape::Bool, "Reboot the guest if a change needs that."),
             text("wait_for", "agent or ssh: wait until that responds in the running guest."),

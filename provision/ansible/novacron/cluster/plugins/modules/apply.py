@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from typing import Any
 
@@ -33,6 +32,11 @@ options:
   project:
     description: The project of objects that name none.
     type: str
+  accept_losses:
+    description: The losses that the task may have although they cannot be undone, such as C(firewall) or C(backups).
+    type: list
+    elements: str
+    default: []
   timeout:
     description: The longest wait for each operation, as for C(--timeout).
     type: str
@@ -84,22 +88,20 @@ class Task:
 
     def warn_of_effects(self, rows: list[Row]) -> None:
         """Passes on the losses and warnings in the rows of a plan, or in outcomes."""
-        project = self.module.params["project"] or os.environ.get("NOVACRON_PROJECT") or "default"
         for row in rows:
             for effect in [*row.get("losses", []), *row.get("warnings", [])]:
-                # An object of the whole cluster surprises only those who have chosen a project.
-                if effect["what"] != "cluster_wide" or project != "default":
-                    self.warn(effect["message"])
+                self.warn(effect["message"])
 
     def run(self, *arguments: str, project: str | None = None, may_be_missing: bool = False) -> Any:
         """Runs a command in a project, by default the task's."""
         project = project or self.module.params["project"]
-        return self.execute([*arguments, *([f"--project={project}"] if project else [])], may_be_missing)
+        return self.execute([*arguments, *([] if project is None else [f"--project={project}"])], may_be_missing)
 
     def execute(self, arguments: list[str], may_be_missing: bool = False) -> Any:
         """Runs a command with the objects as its input, and returns its JSON. Ends the task if it fails."""
         timeout = self.module.params["timeout"]
         command = [self.program, *arguments, "--output=json", *([f"--timeout={timeout}"] if timeout else [])]
+        command += [f"--accept-loss={loss}" for loss in self.module.params["accept_losses"]]
         code, out, err = self.module.run_command(
             command, data=json.dumps(self.module.params["objects"]), expand_user_and_vars=False
         )
@@ -114,7 +116,9 @@ class Task:
             rows = json.loads(out) if out.startswith("[") else []
             refusals = [f"{row['name']}: {row['message']}" for row in rows if row.get("action") == "refused"]
             errors = [json.loads(line)["message"] if line.startswith("{") else line for line in err.splitlines()]
-            self.module.fail_json(msg="\n".join(errors[-1:] + refusals), rc=code)
+            # After a usage error, the last line only points to `--help`.
+            usage = [line for line in errors if line.startswith("error: ")]
+            self.module.fail_json(msg="\n".join((usage or errors)[-1:] + refusals), rc=code)
         return json.loads(out)
 
     def of_kind(self, kind: str) -> list[Row]:
@@ -197,6 +201,7 @@ def main() -> None:
         "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
         "power": {"type": "str", "choices": ["running", "stopped"]},
         "project": {"type": "str"},
+        "accept_losses": {"type": "list", "elements": "str", "default": []},
         "timeout": {"type": "str"},
     }
     module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
