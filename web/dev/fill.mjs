@@ -65,7 +65,7 @@ export async function fill(cluster) {
 
   await send("PUT", "/v1/migration-policies/databases", { policy: { project: "shop", labels: { tier: "db" }, bandwidthMibPerSecond: 800, downtimeMs: 100 } });
   await send("PUT", "/v1/silences/gpu-order", { what: { of: "gpu-training", reason: "New hosts arrive on Thursday", until: new Date(Date.now() + 2 * 86_400_000).toISOString() } });
-  for (const [name, role, project] of [["ci", "operator", "shop"], ["grafana", "viewer", ""], ["maria", "admin", ""]]) await send("POST", "/v1/credentials", { name, role, project });
+  for (const [name, role, project] of [["ci", "operator", "shop"], ["grafana", "viewer", "-"], ["maria", "admin", "-"]]) await send("POST", "/v1/credentials", { name, role, project });
   await send("POST", "/v1/tokens", { node: "n4", ttlSeconds: 3600 });
   await send("POST", "/v1/projects/shop/locks/nightly-report:acquire", { owner: "report-runner-2", ttlMs: "600000" }).catch(() => undefined);
   await send("POST", "/v1/hosts/host-0006:cordon");

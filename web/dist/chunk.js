@@ -875,6 +875,7 @@ var actions = {
     of: "About",
     ofHint: "The name of a VM, host or node; empty for all.",
     everything: "everything",
+    allAlerts: "- (all alerts)",
     author: "By",
     until: "Ends",
     endSilence: "End",
@@ -1282,7 +1283,8 @@ async function change(method, path, body = {}, accepted = /* @__PURE__ */ new Se
   const checked = await dryRun(request2);
   const acceptedBefore = accepted.size;
   await review([checked], accepted);
-  const confirmed = accepted.size > acceptedBefore && checked.fingerprint ? { fingerprint: checked.fingerprint } : {};
+  const isConfirmed = accepted.size > acceptedBefore || checked.losses?.some(({ needsAcceptance }) => needsAcceptance);
+  const confirmed = isConfirmed && checked.fingerprint ? { fingerprint: checked.fingerprint } : {};
   const outcome = await mutate(request2, { requestId: crypto.randomUUID(), ...confirmed });
   const effects2 = effectsOf([outcome], accepted);
   if (effects2.losses.length || effects2.warnings.length) unseenEffects.set(effects2);
@@ -2400,6 +2402,8 @@ function novacron(verb, names = [], options = {}) {
   }
   return parts.join(" ");
 }
+var WHOLE_CLUSTER = "-";
+var scopeOption = (project = "") => ["", WHOLE_CLUSTER].includes(project) ? { cluster: true } : { project };
 var inProject = (project) => project === "default" ? void 0 : project;
 var allProjects = (list3) => session.get()?.project ? list3 : `${list3} -A`;
 function Command({ line, plain: plain2 }) {
@@ -3096,6 +3100,8 @@ export {
   hostState,
   COMMANDS_MAX,
   novacron,
+  WHOLE_CLUSTER,
+  scopeOption,
   inProject,
   allProjects,
   Command,

@@ -29,6 +29,7 @@ import {
   Time,
   UI_HEADER,
   VMS_MAX,
+  WHOLE_CLUSTER,
   _,
   a,
   ago,
@@ -119,6 +120,7 @@ import {
   route,
   rowId,
   s,
+  scopeOption,
   seesCluster,
   send,
   session,
@@ -1769,6 +1771,7 @@ var verbTexts = {
     prepareWindows: "Run Sysprep in the guest and stop it first, so that new VMs get their own identities.",
     notStopped: (vm) => `${vm} is not shut down. The copy may then be like a disk after a power failure.`,
     unencrypted: "The VM's disks are encrypted, but the image is not.",
+    anywhere: "Any node may store the image, also where this VM must not be.",
     name: "Name of the image",
     task: (image) => `Template ${image}`,
     snapshot: "Taking a snapshot…",
@@ -2599,7 +2602,7 @@ var KINDS = {
       { "path": "deletionProtection", "type": "bool", "change": "LIVE", "read": "spec.deletionProtection", "create": "spec.deletionProtection", "update": "spec.deletionProtection" },
       { "path": "host", "type": "text", "change": "LIVE", "read": "spec.host", "create": "spec.host", "update": "spec.host", "refers": "host" },
       { "path": "labels", "type": "text", "label": "map", "change": "LIVE", "read": "spec.labels", "create": "spec.labels", "update": "spec.labels" },
-      { "path": "failover", "type": "text", "change": "NEXT_START", "read": "spec.failover", "create": "spec.failover", "update": "spec.failover", "default": "stay", "choices": ["stay", "rebuild", "restart"] },
+      { "path": "failover", "type": "text", "change": "NEXT_START", "read": "spec.failover", "create": "spec.failover", "update": "spec.failover", "choices": ["stay", "rebuild", "restart"] },
       { "path": "failoverPriority", "type": "number", "label": "optional", "change": "LIVE", "read": "spec.failoverPriority", "create": "spec.failoverPriority", "update": "spec.failoverPriority", "default": 50 },
       { "path": "failoverAfter", "type": "text", "label": "repeated", "change": "LIVE", "read": "spec.failoverAfter", "create": "spec.failoverAfter", "update": "spec.failoverAfter" },
       { "path": "placement.hostLabels", "type": "text", "label": "map", "change": "LIVE", "read": "spec.placement.hostLabels", "create": "spec.placement.hostLabels", "update": "spec.placement.hostLabels" },
@@ -3431,6 +3434,7 @@ var flag = (name2) => ({ value }) => value ? { [name2]: true } : void 0;
 var toggle = (name2) => ({ value }) => ({ [`${name2}=${Boolean(value)}`]: true });
 var pairs = (name2) => ({ value }) => ({ [name2]: toPairs(value) });
 var entries = (name2, removal = "-") => ({ edits }) => ({ [name2]: edits.map(({ entry, after }) => after === void 0 ? entry + removal : `${entry}=${after}`) });
+var selector = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
 var ifNew = (spelling, otherwise) => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
 var inStart = () => ({});
 var difference = (add2, remove8) => ({ edits: [edit2] }) => {
@@ -3568,8 +3572,8 @@ var COMMANDS = {
   },
   "alert-rule": {
     start: ({ name: name2 }, _2, { signal, test: test2 = "", value }) => ["alert-rule set", [name2, signal], { [test2]: test2 === "absent" || value || "0" }],
-    replaces: true,
-    options: { signal: inStart, test: inStart, value: inStart, withinMs: option("within"), forMs: option("for"), project: option("project"), labels: pairs("label"), severity: option("severity"), summary: option("summary") }
+    restates: true,
+    options: { signal: inStart, test: inStart, value: inStart, withinMs: option("within"), forMs: option("for"), project: option("project", WHOLE_CLUSTER), labels: selector, severity: option("severity"), summary: option("summary") }
   },
   receiver: {
     start: ({ name: name2 }, isNew) => isNew ? ["receiver create", [name2], URL_FILE] : ["receiver update", [name2]],
@@ -3587,10 +3591,10 @@ var COMMANDS = {
   },
   silence: {
     start: named("silence set"),
-    replaces: true,
+    restates: true,
     options: {
       rule: option("rule"),
-      project: option("project"),
+      project: option("project", WHOLE_CLUSTER),
       of: option("of"),
       reason: option("reason"),
       until: ({ text: text3 }) => /^\d+[smhd]$/.test(text3) ? { for: text3 } : void 0
@@ -3598,10 +3602,10 @@ var COMMANDS = {
   },
   "migration-policy": {
     start: named("migration-policy set"),
-    replaces: true,
+    restates: true,
     options: {
-      project: option("project"),
-      labels: pairs("label"),
+      project: option("project", WHOLE_CLUSTER),
+      labels: selector,
       bandwidthMibPerSecond: option("bandwidth"),
       downtimeMs: ({ value }) => ({ downtime: String(value) }),
       neverSlowDown: flag("never-slow-down"),
@@ -3616,7 +3620,7 @@ var COMMANDS = {
   "backup-policy": {
     start: ({ name: name2 }, isNew, { store }) => [isNew ? "backup-policy set" : "backup-policy update", [name2], isNew ? { snapshots: store === "", replica: store === void 0 } : {}],
     options: {
-      project: option("project", null),
+      project: option("project", WHOLE_CLUSTER),
       labels: entries("label"),
       store: ifNew(option("store")),
       copyTo: option("copy-to", null),
@@ -3662,7 +3666,7 @@ var COMMANDS = {
   },
   standby: {
     start: ({ project: project2 }) => ["standby set", [project2]],
-    replaces: true,
+    restates: true,
     options: {
       to: option("to"),
       rpoSeconds: option("rpo"),
@@ -3723,28 +3727,29 @@ var COMMANDS = {
     options: { url: option("url"), clientId: option("client-id"), clientSecret: file("client-secret-file"), groupsClaim: option("groups-claim", "groups"), scopes: option("scopes", null) }
   },
   member: {
-    start: ({ issuer, user, group, project: project2 }) => ["member add", [], { issuer, user, group, project: project2 }],
+    start: ({ issuer, user, group, project: project2 }) => ["member add", [], { issuer, user, group, ...scopeOption(project2) }],
     replaces: true,
     options: { role: option("role"), only: list("only"), labels: pairs("label") }
   }
 };
 
 // src/edit/command.ts
-function typedInputs({ form, values, edits }, replaces) {
+function typedInputs({ form, values, edits }, { replaces = false, restates = false } = {}) {
   const typed = (path15, value) => ({ path: path15, text: values[path15]?.trim() ?? "", value, edits: edits.filter(({ input }) => input.path === path15), values, isNew: form.isNew });
-  if (!replaces && !form.isNew) return [...new Map(edits.map(({ input, after }) => [input.path, typed(input.path, after)])).values()];
+  if (!replaces && !restates && !form.isNew) return [...new Map(edits.map(({ input, after }) => [input.path, typed(input.path, after)])).values()];
   return form.entries.flatMap(({ input, shown: shown2, read: read2, before }) => {
     const isEdited = form.isNew || edits.some((edit2) => edit2.input.path === input.path);
     const applies2 = shown2.every(({ when }) => when?.(values) ?? true);
     const value = !applies2 ? void 0 : isEdited ? read2(values, before) : before;
-    return value === void 0 || value === input.default ? [] : typed(input.path, value);
+    const isReset = restates && isEdited && applies2 && !form.isNew;
+    return !isReset && (value === void 0 || value === input.default) ? [] : typed(input.path, value);
   });
 }
 function commandOf(filled2) {
   const { kind, form, values, edits, key, request: request2 } = filled2;
   const command6 = COMMANDS[kind];
   const [verb2, names, base] = command6?.start(key, form.isNew, values) ?? [];
-  const inputs = typedInputs(filled2, Boolean(command6?.replaces)).filter(({ path: path15 }) => !KINDS[kind].key.includes(path15));
+  const inputs = typedInputs(filled2, command6).filter(({ path: path15 }) => !KINDS[kind].key.includes(path15));
   const spelled = inputs.map((typed) => command6?.options[typed.path]?.(typed));
   if (verb2 && !spelled.includes(void 0)) return novacron(verb2, names, Object.assign({}, base, ...spelled));
   if (edits.some(({ input }) => input.secret)) return "";
@@ -3979,7 +3984,7 @@ function useReferences({ kind, object, only: only3, adjust = {} }) {
     const options = (names[refers] ?? []).map((name2) => [name2, name2]);
     const none = INPUT_TEXTS[kind]?.find(([, texts]) => path15 in texts)?.[1][path15]?.[2]?.placeholder ?? text2.create.any;
     const isNeeded = required || path15 === "project" && KINDS[kind].inProject;
-    adjusted[path15] = { options: isNeeded ? options : [["", none], ...options], ...adjust[path15] };
+    adjusted[path15] = { options: isNeeded ? options : [["", none], ...options, ...adjust[path15]?.moreOptions ?? []], ...adjust[path15] };
   }
   return adjusted;
 }
@@ -4218,7 +4223,7 @@ function testReceivers(receiver) {
 }
 function silence({ rule = "", name: name2 = "", project: project2 = "" } = {}) {
   const initial = { name: [rule, name2].filter(Boolean).join("-").toLowerCase(), until: "4h", rule, of: name2, project: project2 };
-  edit({ kind: "silence", title: t4.silenceTitle(name2), verb: t4.silence, initial, children: a("p", { children: t4.silenceEffect }) });
+  edit({ kind: "silence", title: t4.silenceTitle(name2), verb: t4.silence, initial, adjust: { project: { moreOptions: [[WHOLE_CLUSTER, t4.allAlerts]] } }, children: a("p", { children: t4.silenceEffect }) });
 }
 var changeSilence = (object) => edit({ kind: "silence", object, title: t4.changeSilence(object.name ?? "") });
 
@@ -4486,11 +4491,11 @@ var BATCH_MAX = 1024;
 var confirmationFor = (rows) => rows.length > TYPED_CONFIRM_ABOVE ? String(rows.length) : void 0;
 var Names = ({ rows }) => a("p", { class: "names", children: t8.names(rows.slice(0, NAMES_SHOWN).map(({ name: name2 }) => name2), rows.length - NAMES_SHOWN) });
 var FORCED = { stop: "kill", reboot: "reset" };
-function commands(action2, vms3, selector2) {
+function commands(action2, vms3, selector3) {
   const byName2 = vms3.length <= TYPED_CONFIRM_ABOVE;
   const projects2 = [...groupBy(vms3, ({ project: project2 }) => project2)];
-  if (!byName2 && (!selector2 || projects2.length > COMMANDS_MAX)) return void 0;
-  const options = (project2, { force: force2, now: now3 }) => ({ project: inProject(project2), selector: byName2 ? void 0 : selector2, force: force2 === "true", now: now3 === "true" });
+  if (!byName2 && (!selector3 || projects2.length > COMMANDS_MAX)) return void 0;
+  const options = (project2, { force: force2, now: now3 }) => ({ project: inProject(project2), selector: byName2 ? void 0 : selector3, force: force2 === "true", now: now3 === "true" });
   return (values) => projects2.map(([project2, own2]) => novacron(`vm ${action2}`, byName2 ? own2.map(({ name: name2 }) => name2) : [], options(project2, values))).join("\n");
 }
 async function sendBatches(action2, vms3, { force: force2, now: now3 }) {
@@ -4523,7 +4528,7 @@ function repeat(action2, vms3, options, parts, task) {
   };
   forEach(task.label, vms3.filter(partOf2), act, task);
 }
-function actOnMany(action2, chosen, selector2) {
+function actOnMany(action2, chosen, selector3) {
   const vms3 = chosen.filter((vm) => isAvailable(action2, vm) && !(action2 === "migrate" && vm.rental));
   const replaced2 = vms3.filter((vm) => isReplaced(action2, vm)).length;
   const skipped = chosen.length - vms3.length;
@@ -4537,7 +4542,7 @@ function actOnMany(action2, chosen, selector2) {
         danger: action2 === "delete",
         confirm: action2 === "delete" ? t8.many(vms3.length) : confirmationFor(vms3),
         fields: FORCED[action2] ? [force] : retained ? [now2] : [],
-        command: commands(action2, vms3, skipped ? void 0 : selector2),
+        command: commands(action2, vms3, skipped ? void 0 : selector3),
         run: (values) => action2 === "suspend" ? suspendAll(vms3) : sendBatches(action2, vms3, values),
         children: [
           a("p", { children: retained ? t8.retained : t8.effects[action2] }),
@@ -5622,8 +5627,12 @@ function Progress2({ name: name2, capture, createVm }) {
     ] })
   ] });
 }
+function lossesOf({ spec: { encrypt, placement } }) {
+  const hasRules = placement?.countries?.length || placement?.attested?.length;
+  return { ...encrypt && { encryption: t23.unencrypted }, ...hasRules && { place: t23.anywhere } };
+}
 async function begin2(vm, name2) {
-  const reports = streamed({ method: "POST", path: `${vmPath(vm)}:captureImage`, body: { name: name2 } });
+  const reports = streamed({ method: "POST", path: `${vmPath(vm)}:captureImage`, body: { name: name2, acceptLosses: Object.keys(lossesOf(vm)) } });
   let report = await reports.next();
   const [capture, task] = [new Cell({}), new Task(t23.task(name2))];
   const createVm = () => {
@@ -5653,13 +5662,13 @@ function makeTemplate(vm) {
         title: t23.title(vm.name),
         verb: t23.verb,
         fields: [{ name: "name", label: t23.name, required: true, value: `${vm.name}-template` }],
-        command: ({ name: name2 }) => novacron("image create", [name2], { "from-vm": vm.name, project: vm.project }),
+        command: ({ name: name2 }) => novacron("image create", [name2], { "from-vm": vm.name, project: vm.project, "accept-loss": Object.keys(lossesOf(vm)) }),
         run: ({ name: name2 = "" }) => begin2(vm, name2),
         children: [
           a("p", { children: t23.effect(vm.project) }),
           a("p", { children: vm.spec.os === "windows" ? t23.prepareWindows : t23.prepare }),
           vmState(vm) !== "stopped" && a("p", { class: "message", children: t23.notStopped(vm.name) }),
-          vm.spec.encrypt && a("p", { class: "message", children: t23.unencrypted })
+          Object.values(lossesOf(vm)).map((loss) => a("p", { class: "message", children: loss }))
         ]
       }
     )
@@ -6340,7 +6349,7 @@ var DAY = 86400;
 async function accessFile(bearer = "", project2 = "") {
   const { authority, clusterId } = await get("/v1/version");
   const endpoints = (cluster.get()?.nodes ?? []).map(({ apiAddress }) => apiAddress);
-  return `${JSON.stringify({ endpoints, authority, server_name: `${clusterId}.novacron`, bearer, project: project2 || void 0 }, null, 2)}
+  return `${JSON.stringify({ endpoints, authority, server_name: `${clusterId}.novacron`, bearer, project: ["", WHOLE_CLUSTER].includes(project2) ? void 0 : project2 }, null, 2)}
 `;
 }
 function dashboardUrl() {
@@ -6365,7 +6374,7 @@ async function create4(values) {
 function command3(values) {
   const { name: name2, project: project2, days, labels, invite } = values;
   const label3 = Object.entries(fromLines(labels)).map((pair) => pair.join("="));
-  return novacron("credential create", [name2], { ...rights(values), label: label3, project: project2, ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name2 || "NAME"}.json` });
+  return novacron("credential create", [name2], { ...rights(values), label: label3, ...scopeOption(project2), ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name2 || "NAME"}.json` });
 }
 function NewCredential({ project: first }) {
   const { value } = useFetch("/v1/projects?page.pageSize=1000");
@@ -6379,7 +6388,7 @@ function NewCredential({ project: first }) {
       fields: [
         { name: "name", label: text2.columns.name, required: true },
         { name: "role", label: t29.role, kind: "select", options: t29.roles, value: "viewer" },
-        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t29.whole], ...projects2], value: first || own2 || "" },
+        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [[WHOLE_CLUSTER, t29.whole], ...projects2], value: first || own2 || WHOLE_CLUSTER },
         { name: "days", label: t29.days, kind: "number", value: "90", path: "ttlSeconds" },
         { name: "invite", label: t29.invite, hint: t29.inviteHint, kind: "check" },
         { name: "actions", label: t29.actions, hint: t29.actionsHint, path: "only" },
@@ -6401,7 +6410,7 @@ function revoke({ name: name2 = "", id: id2, project: project2 }) {
         verb: t29.revoke,
         danger: true,
         confirm: name2,
-        command: () => novacron("credential revoke", [name2], { project: project2 }),
+        command: () => novacron("credential revoke", [name2], { project: project2 || WHOLE_CLUSTER }),
         run: () => change("POST", urlPath`/v1/credentials/${id2}` + ":revoke"),
         children: a("p", { children: t29.revokeEffect })
       }
@@ -6512,7 +6521,7 @@ function checkNewMember(values) {
   checkMember(values);
 }
 var nameOf = ({ user, group = "" }) => user || m.group(group);
-var addMember = () => edit({ kind: "member", title: m.add, verb: m.add, adjust: MEMBER_FIELDS, check: checkNewMember });
+var addMember = () => edit({ kind: "member", title: m.add, verb: m.add, adjust: MEMBER_FIELDS, check: checkNewMember, more: ({ project: project2 }) => ({ project: project2?.trim() || WHOLE_CLUSTER }) });
 var changeMember = (member) => edit({ kind: "member", object: member, title: m.changeTitle(nameOf(member)), adjust: MEMBER_FIELDS, check: checkMember, children: a("p", { children: m.changeEffect }) });
 function removeMember(member) {
   const key = { issuer: member.issuer, user: member.user, group: member.group, project: member.project };
@@ -7150,7 +7159,7 @@ function matchesTerm2(row, term2) {
   return sign2 === ":" ? text3.includes(value) : text3 === value === (sign2 === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
-function selector(parts, names, all, shown2) {
+function selector2(parts, names, all, shown2) {
   if (!parts.length) return "";
   const found = terms(parts, names);
   if (found.includes(void 0)) return void 0;
@@ -7341,7 +7350,7 @@ function Alerts() {
   const rows = all.filter(
     (row) => matchesFilter(parts, { words: [row.rule, row.name, row.summary, row.project, text2.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } })
   );
-  const selected = selector(parts, NAMES, all, rows);
+  const selected = selector2(parts, NAMES, all, rows);
   const clusterWide = seesCluster();
   const signals = useSignals();
   const columns7 = A(() => alertColumns(signals), [signals]);
@@ -7939,7 +7948,7 @@ function Operations() {
   );
   const states = parts.filter(({ field }) => field === "state");
   const rows = matching4.filter((row) => matchesFilter(states, { words: "", fields: { state: operationState(row) } }));
-  const selected = selector(parts, NAMES2, all, rows);
+  const selected = selector2(parts, NAMES2, all, rows);
   const choices3 = STATES.map((value) => ({ value, part: matching4.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state3).map(({ value, part }) => ({
     value,
     label: a($, { children: [
@@ -8564,18 +8573,18 @@ function cpuShare(vm, uses, field = "cpus") {
   return sample && Math.min(1, (sample[field] ?? 0) / (vm.spec.vcpus || 1));
 }
 var diskMib = ({ spec: { rootDiskMib = 0, disks: disks2 = [] } }) => disks2.reduce((sum2, { sizeMib = 0 }) => sum2 + sizeMib, rootDiskMib);
-function usageQuery(filtered, columns7, order, selector2) {
+function usageQuery(filtered, columns7, order, selector3) {
   const small = vms2.size <= USAGE_VMS_MAX;
   const orderBy = RESOURCES.get(order.replace("-", ""));
   if (filtered || small && columns7.some((id2) => RESOURCES.has(id2))) return "";
   if (orderBy === void 0 || small) return void 0;
-  return orderBy && order.startsWith("-") && selector2 !== void 0 ? `?${new URLSearchParams({ orderBy, limit: String(BUSIEST), filter: selector2 })}` : "";
+  return orderBy && order.startsWith("-") && selector3 !== void 0 ? `?${new URLSearchParams({ orderBy, limit: String(BUSIEST), filter: selector3 })}` : "";
 }
 var needsExtras = (parts) => parts.some(({ field }) => field === "cpu" || field === "has");
-function useExtras(parts, columns7 = [], order = "", selector2) {
+function useExtras(parts, columns7 = [], order = "", selector3) {
   const asksFor = (what) => parts.some(({ field, matches: matches2 }) => field === "has" && matches2(what));
   const [byUsage, byBackup, bySnapshot] = [parts.some(({ field }) => field === "cpu"), asksFor("backup"), asksFor("snapshot")];
-  const query2 = vms2.complete ? usageQuery(byUsage, columns7, order, selector2) : void 0;
+  const query2 = vms2.complete ? usageQuery(byUsage, columns7, order, selector3) : void 0;
   const use = useFetch(query2 === void 0 ? void 0 : `/v1/use/vms${query2}`, { pollMs: vms2.size > USAGE_VMS_MAX ? 3e4 : 1e4 }).value;
   const statuses = useList(byBackup || columns7.includes("backup") ? listPath("-", "backup-statuses") : void 0, "statuses", ["backup"]);
   const snapshots2 = useList(bySnapshot ? "/v1/projects/-/vms/-/snapshots?page.pageSize=1000" : void 0, "snapshots", ["snapshot"]);
@@ -9973,7 +9982,7 @@ function Hosts() {
   const parts = parse(useQuery("q"));
   const found = listed3.filter((host) => matchesFilter(parts, hostSearchData(host)));
   const [all, rows, zones] = [listed3.filter((host) => !isZone(host)), found.filter((host) => !isZone(host)), found.filter(isZone)];
-  const selected = selector(parts, NAMES4, listed3, found);
+  const selected = selector2(parts, NAMES4, listed3, found);
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
@@ -10652,7 +10661,7 @@ function VmGroups() {
   const fetched = useList(listPath("-", "vm-groups"), "vmGroups", LIVE.kinds, LIVE.pollMs);
   const [all, filter] = [fetched ?? [], useQuery("q")];
   const rows = matching3(all, filter);
-  const selected = selector(parse(filter), NAMES5, all, rows);
+  const selected = selector2(parse(filter), NAMES5, all, rows);
   const choices3 = VIEWS.map(([value, name2]) => ({ value, label: a($, { children: [
     name2,
     " ",
@@ -11460,7 +11469,7 @@ function Addresses() {
   const pools = usePools();
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name: name2, ip, vm, project: project2, pool }) => matchesFilter(parts, { words: [name2, ip, vm, project2, pool].join(" "), fields: { project: project2, name: name2, pool, vm } }));
-  const selected = selector(parts, NAMES6, all ?? [], rows);
+  const selected = selector2(parts, NAMES6, all ?? [], rows);
   const actions2 = hasRole("operator") && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t108.needsPool, onClick: () => createAddress(), children: t108.add });
   return a($, { children: [
     a(Head, { tab: "addresses", about: t108.what, actions: actions2 }),
@@ -11773,7 +11782,7 @@ function Firewalls() {
   const filter = useQuery("q");
   const parts = A(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
-  const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
+  const selected = selector2(parts, { project: "project", name: "name" }, all ?? [], rows);
   const actions2 = hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => setFirewall(), children: t114.add });
   return a($, { children: [
     a(Head, { tab: "firewalls", about: t114.what, actions: actions2 }),
@@ -11831,7 +11840,7 @@ function Networks() {
   const rows = (all ?? []).filter(
     (row) => matchesFilter(parts, { words: [row.name, row.project, row.kind, prefixes(row), row.ipv6, ...row.routed ?? [], joined(row)].join(" ").toLowerCase(), fields: { project: row.project, kind: row.kind } })
   );
-  const selected = selector(parts, NAMES7, all ?? [], rows);
+  const selected = selector2(parts, NAMES7, all ?? [], rows);
   const actions2 = hasRole("operator") && a($, { children: [
     hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(), children: t115.addVlan }),
     a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(), children: t115.add })
@@ -13151,8 +13160,8 @@ var TITLE13 = text2.pages.backups ?? "";
 function VmBackups({ vm }) {
   const setup = useSetup();
   const status2 = useStatuses(vm.project, `vm=${vm.name}`)?.[0];
-  const selector2 = `vm_id=${vm.id}`;
-  const backups = useBackups(vm.project ?? "", selector2);
+  const selector3 = `vm_id=${vm.id}`;
+  const backups = useBackups(vm.project ?? "", selector3);
   return a($, { children: [
     status2 && status2.state !== "recent" && a(Tasks, { tasks: [aboutVm(status2, setup, true)] }),
     a("section", { children: [
@@ -13162,7 +13171,7 @@ function VmBackups({ vm }) {
         setup.stores?.length === 0 && a("a", { href: "/backups", children: text2.backupTasks.noStore })
       ] }),
       a(BackupTable, { name: TITLE13, backups, empty: text2.backups.none }),
-      a(Command, { line: novacron("backup list", [], { project: inProject(vm.project), selector: selector2 }) })
+      a(Command, { line: novacron("backup list", [], { project: inProject(vm.project), selector: selector3 }) })
     ] })
   ] });
 }
@@ -13992,8 +14001,8 @@ function search(parts) {
   const found = terms(parts.filter((part) => !words2.includes(part)), NAMES3).flatMap((term2) => term2 ?? []);
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words2.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
-function listOptions(selector2) {
-  const all = selector2.split(" AND ");
+function listOptions(selector3) {
+  const all = selector3.split(" AND ");
   const groups2 = all.filter((term2) => term2.startsWith("group="));
   return { selector: all.filter((term2) => !groups2.includes(term2)).join(" AND "), group: groups2[0]?.replace("group=", "") };
 }
@@ -14004,7 +14013,7 @@ function Vms() {
   const onServer = vms2.truncated && parts.length > 0;
   const searched = useFetch(onServer ? search(parts) : void 0, { pollMs: 1e4 }).value?.vms;
   const plain2 = A(() => matching2(searched ?? cached, parts), [cached, parts, searched]);
-  const selected = A(() => onServer ? void 0 : selector(parts, NAMES3, cached, plain2), [cached, parts, plain2]);
+  const selected = A(() => onServer ? void 0 : selector2(parts, NAMES3, cached, plain2), [cached, parts, plain2]);
   const extras = useExtras(parts, columnIds, order, selected);
   const rows = A(() => needsExtras(parts) ? matching2(searched ?? cached, parts, extras) : plain2, [plain2, parts, extras]);
   const columns7 = A(() => columnsOf(columnIds, extras), [columnIds, extras]);
@@ -14067,10 +14076,10 @@ function States({ vms: vms3, filter, extras }) {
   }));
   return a(Choices, { name: text2.columns.state, choices: choices3, current, choose: (phase) => setQuery({ q: toggle2(filter, "state", phase) }) });
 }
-function Selected4({ vms: vms3, selector: selector2, clear }) {
+function Selected4({ vms: vms3, selector: selector3, clear }) {
   return a(ActionGroup, { class: "selected", label: t152.selected(vms3.length), children: [
     a("b", { children: t152.selected(vms3.length) }),
-    VM_ACTIONS.filter((action2) => isAllowed(action2) && vms3.some((vm) => isAvailable(action2, vm))).map((action2) => a("button", { type: "button", class: action2 === "delete" ? "danger-text" : "", onClick: () => actOnMany(action2, vms3, selector2), children: text2.vmActions.verbs[action2] }, action2)),
+    VM_ACTIONS.filter((action2) => isAllowed(action2) && vms3.some((vm) => isAvailable(action2, vm))).map((action2) => a("button", { type: "button", class: action2 === "delete" ? "danger-text" : "", onClick: () => actOnMany(action2, vms3, selector3), children: text2.vmActions.verbs[action2] }, action2)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
     a("button", { type: "button", class: "quiet", onClick: clear, children: t152.clear })
   ] });
@@ -14165,7 +14174,7 @@ function Volumes() {
       fields: { state: volume.state, vm: volume.vm, project: volume.project, host: volume.host, pool: volume.pool }
     })
   );
-  const selected = selector(parts, NAMES8, value?.volumes ?? [], rows);
+  const selected = selector2(parts, NAMES8, value?.volumes ?? [], rows);
   return a($, { children: [
     a(
       Heading,

@@ -18,7 +18,7 @@ const records = (page, text) => row(page, "Audit", text);
 before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "1", "--seed-vms", "2");
   await call(cluster, "POST", "/v1/projects", { name: "shop" });
-  for (const [name, role, project] of [["ada", "operator"], ["vic", "viewer"], ["sam", "admin", "shop"]]) bearers[name] = (await call(cluster, "POST", "/v1/credentials", { name, role, project })).bearer;
+  for (const [name, role, project] of [["ada", "operator", "-"], ["vic", "viewer", "-"], ["sam", "admin", "shop"]]) bearers[name] = (await call(cluster, "POST", "/v1/credentials", { name, role, project })).bearer;
   await until(cluster, "/v1/projects/default/vms/seed-00001", ({ phase, operation }) => phase === "running" && !operation);
   await as("ada", "POST", "/v1/projects/default/vms/seed-00001:stop", {});
   await as("sam", "POST", "/v1/projects/shop/networks", { name: "lab" });

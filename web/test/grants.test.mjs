@@ -50,7 +50,7 @@ after(async () => {
 
 let holders = 0;
 async function holder(only, path, project) {
-  const { bearer } = await api("POST", "/v1/credentials", { name: `holder-${++holders}`, only, labels: LABELS, project });
+  const { bearer } = await api("POST", "/v1/credentials", { name: `holder-${++holders}`, only, labels: LABELS, project: project || "-" });
   const prepare = (context) => context.on("response", (response) => response.status() === 403 && denied.push(response.url()));
   return visitAs(browser, bearer, path, { prepare });
 }

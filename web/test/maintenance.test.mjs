@@ -65,7 +65,7 @@ test("the cluster maintains the selected hosts without the tab that started it",
 });
 
 test("an admin resumes, retries and cancels a stuck maintenance, and an operator only sees it", async () => {
-  const { bearer } = await api("POST", "/v1/credentials", { name: "operator", role: "operator" });
+  const { bearer } = await api("POST", "/v1/credentials", { name: "operator", role: "operator", project: "-" });
   const { name } = (await hosts()).at(-1);
   const { operation } = await api("POST", "/v1/maintenance", { options: { hosts: [name], manual: true, stepTimeoutSeconds: 10 } });
   await reaches("stuck");

@@ -151,7 +151,7 @@ test("a VM is renamed under its open page, cloned and rebuilt", async () => {
 });
 
 test("a viewer has no menus", async () => {
-  const { bearer } = await call(cluster, "POST", "/v1/credentials", { name: "guest", role: "viewer" });
+  const { bearer } = await call(cluster, "POST", "/v1/credentials", { name: "guest", role: "viewer", project: "-" });
   const page = await browser.visit("/vms", { signedIn: false });
   await page.getByLabel("Credential").fill(bearer);
   await page.getByRole("button", { name: "Sign in" }).click();

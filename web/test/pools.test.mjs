@@ -62,7 +62,7 @@ test("only admins change pools, and none that is only in cluster.toml", async ()
   await pool(admins, "Set in cluster.toml").waitFor();
   assert.equal(await pool(admins, "Set in cluster.toml").getByRole("button").count(), 0);
 
-  const { bearer } = await api("POST", "/v1/credentials", { name: "olga", role: "operator" });
+  const { bearer } = await api("POST", "/v1/credentials", { name: "olga", role: "operator", project: "-" });
   const page = await visitAs(browser, bearer, "/pools");
   await pool(page, "/mnt/slow").waitFor();
   assert.equal(await page.getByRole("button", { name: /^(New pool|Change|Delete)$/ }).count(), 0);

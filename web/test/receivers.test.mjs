@@ -86,7 +86,7 @@ test("the form's command creates a receiver, and Test says why one fails", async
 
 test("an operator tests receivers, and changes none", async () => {
   await api("POST", "/v1/receivers", { name: "plain", kind: "webhook", url: `http://${sink.address}` });
-  const { bearer } = await api("POST", "/v1/credentials", { name: "olga", role: "operator" });
+  const { bearer } = await api("POST", "/v1/credentials", { name: "olga", role: "operator", project: "-" });
   const page = await visitAs(browser, bearer, "/alerts");
   await receiver(page, "plain").waitFor();
   assert.deepEqual(await receiver(page, "plain").getByRole("button").allInnerTexts(), ["Test"]);

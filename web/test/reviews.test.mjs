@@ -102,7 +102,7 @@ test("a warning is shown before the change", async () => {
 /** Each entry has the page, the button, the first input, what differs in the second, and the object that must stay. */
 const USED_NAMES = [
   ["/alerts", "New rule", { Name: "own", Labels: "app=db" }, { Labels: "app=web" }, "/v1/alert-rules/own"],
-  ["/alerts", "Silence", { Name: "calm", Reason: "one" }, { Reason: "two" }, "/v1/silences/calm"],
+  ["/alerts", "Silence", { Name: "calm", Reason: "one", About: "web" }, { Reason: "two" }, "/v1/silences/calm"],
   ["/policies", "New policy", { Name: "slow", Labels: "app=db" }, { Labels: "" }, "/v1/migration-policies/slow"],
   ["/backups/policies", "Create policy", { Name: "hourly", Labels: "app=none" }, { Every: "2h" }, "/v1/backup-policies/hourly"],
   ["/backups/policies", "Create replica policy", { Name: "mirror", Labels: "app=none" }, { Every: "2h" }, "/v1/backup-policies/mirror"],
@@ -191,7 +191,7 @@ test("pages read no secrets, and a clone or a recreated VM still gets them", asy
   await untilEnded(cluster, await api("POST", `${PROJECT}/vms/secret/snapshots`, { name: "one" }));
   await api("POST", `${PROJECT}/vm-groups`, { name: "secrets", spec: { max: 1, template: { ...SPEC, userData: USER_DATA } } });
 
-  const { bearer } = await api("POST", "/v1/credentials", { name: "reader", role: "admin" });
+  const { bearer } = await api("POST", "/v1/credentials", { name: "reader", role: "admin", project: "-" });
   const page = await browser.visit("/", { signedIn: false });
   await page.getByLabel("Credential").fill(bearer);
   await button(page, "Sign in").click();

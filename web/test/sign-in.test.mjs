@@ -29,7 +29,7 @@ before(async () => {
     providers.push(provider);
     const name = alg.toLowerCase();
     await post("/v1/issuers", { name, url: provider.url, clientId: CLIENT.id, clientSecret: CLIENT.secret, scopes: "profile groups" });
-    await post("/v1/members", { issuer: name, group: "team", role: "operator" });
+    await post("/v1/members", { issuer: name, group: "team", role: "operator", project: "-" });
   }
 });
 after(async () => {

@@ -5,6 +5,7 @@ import { edit } from "../edit/dialog";
 import { urlPath } from "../nav/route";
 import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
+import { WHOLE_CLUSTER } from "../ui/command";
 import { Task } from "./task";
 
 const t = text.alerts;
@@ -31,7 +32,7 @@ export function testReceivers(receiver?: string): void {
 /** Opens the dialog for a new silence, prefilled from the alert if one is given. */
 export function silence({ rule = "", name = "", project = "" }: Partial<Alert> = {}): void {
   const initial = { name: [rule, name].filter(Boolean).join("-").toLowerCase(), until: "4h", rule, of: name, project };
-  edit({ kind: "silence", title: t.silenceTitle(name), verb: t.silence, initial, children: <p>{t.silenceEffect}</p> });
+  edit({ kind: "silence", title: t.silenceTitle(name), verb: t.silence, initial, adjust: { project: { moreOptions: [[WHOLE_CLUSTER, t.allAlerts]] } }, children: <p>{t.silenceEffect}</p> });
 }
 
 export const changeSilence = (object: Silence) => edit({ kind: "silence", object, title: t.changeSilence(object.name ?? "") });

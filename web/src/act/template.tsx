@@ -52,9 +52,15 @@ function Progress({ name, capture, createVm }: { name: string; capture: Cell<Cap
   );
 }
 
+/** The losses that the dialog shows, by the API's word. */
+function lossesOf({ spec: { encrypt, placement } }: Vm): Record<string, string> {
+  const hasRules = placement?.countries?.length || placement?.attested?.length;
+  return { ...(encrypt && { encryption: t.unencrypted }), ...(hasRules && { place: t.anywhere }) };
+}
+
 /** Begins the capture, and returns the dialog with its progress. The footer follows it too, since that dialog may be closed. */
 async function begin(vm: Vm, name: string) {
-  const reports = streamed<CaptureImageResponse>({ method: "POST", path: `${vmPath(vm)}:captureImage`, body: { name } });
+  const reports = streamed<CaptureImageResponse>({ method: "POST", path: `${vmPath(vm)}:captureImage`, body: { name, acceptLosses: Object.keys(lossesOf(vm)) } });
   // A refusal belongs in the form.
   let report = await reports.next();
   const [capture, task] = [new Cell<Capture>({}), new Task(t.task(name))];
@@ -84,13 +90,13 @@ export function makeTemplate(vm: Vm): void {
       title={t.title(vm.name)}
       verb={t.verb}
       fields={[{ name: "name", label: t.name, required: true, value: `${vm.name}-template` }]}
-      command={({ name }) => novacron("image create", [name], { "from-vm": vm.name, project: vm.project })}
+      command={({ name }) => novacron("image create", [name], { "from-vm": vm.name, project: vm.project, "accept-loss": Object.keys(lossesOf(vm)) })}
       run={({ name = "" }) => begin(vm, name)}
     >
       <p>{t.effect(vm.project)}</p>
       <p>{vm.spec.os === "windows" ? t.prepareWindows : t.prepare}</p>
       {vmState(vm) !== "stopped" && <p class="message">{t.notStopped(vm.name)}</p>}
-      {vm.spec.encrypt && <p class="message">{t.unencrypted}</p>}
+      {Object.values(lossesOf(vm)).map((loss) => <p class="message">{loss}</p>)}
     </ActionDialog>,
   );
 }

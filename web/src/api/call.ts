@@ -172,7 +172,8 @@ export async function change<T = unknown>(method: Method, path: string, body: ob
   await review([checked], accepted);
 
   // A question can stay open for long. The node then refuses other objects or losses than those that were shown.
-  const confirmed = accepted.size > acceptedBefore && checked.fingerprint ? { fingerprint: checked.fingerprint } : {};
+  const isConfirmed = accepted.size > acceptedBefore || checked.losses?.some(({ needsAcceptance }) => needsAcceptance);
+  const confirmed = isConfirmed && checked.fingerprint ? { fingerprint: checked.fingerprint } : {};
   const outcome = await mutate(request, { requestId: crypto.randomUUID(), ...confirmed });
   // Another change may have come between the two, and added losses.
   const effects = effectsOf([outcome], accepted);

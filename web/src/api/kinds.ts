@@ -472,7 +472,7 @@ export const KINDS: Record<KindName, Kind> = {
       {"path":"deletionProtection","type":"bool","change":"LIVE","read":"spec.deletionProtection","create":"spec.deletionProtection","update":"spec.deletionProtection"},
       {"path":"host","type":"text","change":"LIVE","read":"spec.host","create":"spec.host","update":"spec.host","refers":"host"},
       {"path":"labels","type":"text","label":"map","change":"LIVE","read":"spec.labels","create":"spec.labels","update":"spec.labels"},
-      {"path":"failover","type":"text","change":"NEXT_START","read":"spec.failover","create":"spec.failover","update":"spec.failover","default":"stay","choices":["stay","rebuild","restart"]},
+      {"path":"failover","type":"text","change":"NEXT_START","read":"spec.failover","create":"spec.failover","update":"spec.failover","choices":["stay","rebuild","restart"]},
       {"path":"failoverPriority","type":"number","label":"optional","change":"LIVE","read":"spec.failoverPriority","create":"spec.failoverPriority","update":"spec.failoverPriority","default":50},
       {"path":"failoverAfter","type":"text","label":"repeated","change":"LIVE","read":"spec.failoverAfter","create":"spec.failoverAfter","update":"spec.failoverAfter"},
       {"path":"placement.hostLabels","type":"text","label":"map","change":"LIVE","read":"spec.placement.hostLabels","create":"spec.placement.hostLabels","update":"spec.placement.hostLabels"},

@@ -989,6 +989,8 @@ export interface components {
             unplaceableVms?: number;
         };
         CaptureImageRequest: {
+            /** @description As in Mutation. */
+            acceptLosses?: string[];
             /** @description The new image's name. */
             name?: string;
             /** @description The VM's project, which gets the image. */
@@ -1621,7 +1623,7 @@ export interface components {
             name: string;
             /** @description Do not back up the cluster to it every day. */
             noClusterBackups?: boolean;
-            /** @description See Store.object_lock. */
+            /** @description See Store.object_lock. If absent, it is on for a bucket with such a retention, unless `as_of` is set. */
             objectLock?: boolean;
             /** @description The password of the repository, and the credentials for its server. */
             secret?: components["schemas"]["StoreSecret"];
@@ -3048,13 +3050,15 @@ export interface components {
             /** @description The loss as a sentence. */
             message?: string;
             name?: string;
+            /** @description Whether it cannot be undone, so that the change is refused unless its Mutation accepts it. */
+            needsAcceptance?: boolean;
             /** @description Empty for an object of the whole cluster. */
             project?: string;
             /**
-             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name, schedule, deletion_protection, volume, vms, budget, data, vm, undelete, mapped_images or scope. firewall: no firewall filters what reaches it. vms: the group shrinks. budget: VMs of the group's minimum are paid only by the hour. data: the volume is deleted with its VM. vm: the volume or address stays without its VM. undelete: the VM cannot be brought back. scope: the object applies to more than before, or an alert rule to less, or a project loses a limit.
+             * @description backups, snapshots, replica, standby, firewall, scope, encryption, place, network, lost_writes, duplicate, power, price_limit, data, undelete, vm, failover, nic, address, external_address, port, dns_name, schedule, volume, deletion_protection, mapped_images, budget or vms. docs/reference/losses.md explains them.
              * @enum {string}
              */
-            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "deletion_protection" | "volume" | "vms" | "budget" | "data" | "vm" | "undelete" | "mapped_images" | "scope";
+            what: "backups" | "snapshots" | "replica" | "standby" | "firewall" | "scope" | "encryption" | "place" | "network" | "lost_writes" | "duplicate" | "power" | "price_limit" | "data" | "undelete" | "vm" | "failover" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "volume" | "deletion_protection" | "mapped_images" | "budget" | "vms";
         };
         Maintenance: {
             /** @description Whether an admin reboots the machines. */
@@ -3336,9 +3340,11 @@ export interface components {
         };
         /** @description Sent with every change. */
         Mutation: {
+            /** @description The `what` of each loss that the change may have, or `all`. It is refused with LOSS_NOT_ACCEPTED if it has another loss with `needs_acceptance`. A dry run is not. A node of protocol 8 makes every change, so it may ignore this. */
+            acceptLosses?: string[];
             /**
              * Format: uint64
-             * @description The fingerprint of a dry run that a user has confirmed; 0 to skip the check. The change is refused with ETAG_MISMATCH if a name now means another object, or if the change has other losses.
+             * @description The fingerprint of a dry run that a user has confirmed, which accepts its losses; 0 to skip the check. The change is refused with ETAG_MISMATCH if a name now means another object, or if the change has other losses.
              */
             fingerprint?: string;
             /** @description A UUID that makes the change safe to retry: repeated with the same id within 10 minutes, it takes effect once and returns the first response. `novacron` always sends one. */
@@ -5402,7 +5408,7 @@ export interface components {
             name?: string;
             /** @description Only alerts about the object of this name; empty for all. */
             of?: string;
-            /** @description Only alerts about VMs of this project; empty for all alerts. */
+            /** @description Only alerts about VMs of this project; empty for all alerts. A new silence without any filter needs `-` here. */
             project?: string;
             /** @description Why it was created. */
             reason?: string;
@@ -6497,7 +6503,7 @@ export interface components {
             /** Format: uint32 */
             total?: number;
         };
-        /** @description The values that the command line and the dashboard propose for a new VM. CreateVm does not apply them. */
+        /** @description The defaults of a new VM. CreateVm applies the failover, the hardware version and the CPU; clients propose the others. */
         VmDefaults: {
             /** @description As in VmSpec. */
             cpu?: string;
@@ -6823,7 +6829,7 @@ export interface components {
             cdroms?: string[];
             /** @description Appended to the kernel command line; only for images that are a kernel. Hidden from viewers. */
             cmdline?: string;
-            /** @description The CPU model that the guest sees. Empty for x86-64-v2, with which it can migrate between hosts of any vendor. x86-64-v3 needs hosts that support it, and both have a variant that ends in -aes. baseline has what all hosts of one vendor have on which the VM may run. host exposes everything its host has; the VM can then migrate only to hosts with the same CPU. Or a model from the hosts' cpu_models. */
+            /** @description The CPU model that the guest sees. Empty gives a new VM baseline, and means x86-64-v2 in an existing one. With x86-64-v2 it can migrate between hosts of any vendor. x86-64-v3 needs hosts that support it, and both have a variant that ends in -aes. baseline has what all hosts of one vendor have on which the VM may run. host exposes everything its host has; the VM can then migrate only to hosts with the same CPU. Or a model from the hosts' cpu_models. */
             cpu?: string;
             /** @description The VM cannot be deleted while this is set. */
             deletionProtection?: boolean;
@@ -6842,7 +6848,7 @@ export interface components {
             /** @description Whether its own disks are encrypted. The cluster needs a data key. MoveVmDisks encrypts the disks of a VM that exists, and nothing decrypts them. */
             encrypt?: boolean;
             /**
-             * @description stay, rebuild or restart: what happens when its host is lost. stay, the default: it waits for its host, with its disks. rebuild: it is created again on another host, with new disks from the image. restart: it starts on another host with its own disks, from a pool or a replica. With rebuild and restart, its host ends the guest when it cannot renew its lease, and the VM starts elsewhere only once the guest is known to have ended.
+             * @description stay, rebuild or restart: what happens when its host is lost. stay: it waits for its host, with its disks. rebuild: it is created again on another host, with new disks from the image. restart: it starts on another host with its own disks, from a pool or a replica. With rebuild and restart, its host ends the guest when it cannot renew its lease, and the VM starts elsewhere only once the guest is known to have ended. Empty: stay or, for a new VM in a pool, what the setting failover-by-default says.
              * @enum {string}
              */
             failover?: "stay" | "rebuild" | "restart";
@@ -6857,7 +6863,7 @@ export interface components {
             firmware?: string;
             /**
              * Format: uint32
-             * @description 1, 2 or 3: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. With 3, a running guest also gets more vCPUs and memory at once, if it has room for them. 0 gives a new VM version 1, and keeps the version of an existing one. If the following fields are empty as well, it keeps those too.
+             * @description 1, 2 or 3: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. With 3, a running guest also gets more vCPUs and memory at once, if it has room for them. 0 gives a new VM the newest that all hosts have. An existing one keeps its version and, if `cpu` and `failover` are empty, baseline and restart. If the following fields are empty as well, it keeps those too.
              */
             hardwareVersion?: number;
             /** @description The only host it may be placed on; empty for any. Changing it needs a credential for the whole cluster, and moves nothing: a VM that has a host can be pinned only to that one. */
@@ -7032,10 +7038,10 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description restart_needed, rollout, cluster_wide, managed, lost_writes, object_lock, network, price_limit, disks, purge, reboot, detach, expiry, unprotected, unplaceable, schedule, start_order, sockets, cloud_init or kept_disks. network, price_limit, schedule: a migration to or from a cloud, or the return from one, changes these. kept_disks: after such a return, a newer disk or a rented machine stays. expiry, unprotected: the VM of such a return has an end, or lacks a protection of its successor. network, unprotected: also a far node that gives up its published ports or its replicas. price_limit, purge: also the price of a new rented host, and the deletion of its machine. unprotected: also a provider that becomes trusted with hosts. kept_disks: also a deletion that leaves an older disk of a migrated guest. kept_disks: also saved memory that stays on a host. start_order: it names a VM that does not exist. sockets: the guest gets a socket for each vCPU, where it had one for all. cloud_init: it may ignore the user data or the network configuration. price_limit: also a project that may not rent. lost_writes: the host's hypervisor can damage a guest that it migrates live. rollout: a group replaces its VMs. cluster_wide: a new credential, member, policy, rule or silence has no project. object_lock: a store's locks can be bypassed, or are no longer renewed. managed: Terraform manages the VM. Only a dry run has the following ones. disks: a deletion or rebuild keeps them for a while. purge: a deletion does not. detach: a running guest loses a volume. expiry: the VM gets an end, or an earlier one. unplaceable, only in PlanChanges: no host could take the new VM.
+             * @description purge, reboot, detach, expiry, unprotected, price_limit, object_lock, disks, rollout, network, schedule, sockets, kept_disks, restart_needed, managed, unplaceable, start_order or cloud_init. docs/reference/losses.md explains them. Only a dry run has disks, reboot and detach, and only PlanChanges has unplaceable.
              * @enum {string}
              */
-            what: "restart_needed" | "rollout" | "cluster_wide" | "managed" | "lost_writes" | "object_lock" | "network" | "price_limit" | "disks" | "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "unplaceable" | "schedule" | "start_order" | "sockets" | "cloud_init" | "kept_disks";
+            what: "purge" | "reboot" | "detach" | "expiry" | "unprotected" | "price_limit" | "object_lock" | "disks" | "rollout" | "network" | "schedule" | "sockets" | "kept_disks" | "restart_needed" | "managed" | "unplaceable" | "start_order" | "cloud_init";
         };
         WatchResponse: {
             /** Format: uint64 */

@@ -18,16 +18,17 @@ interface Filled {
   request: Request & { body: Json };
 }
 
-/** Returns the inputs that a command must name: the edited ones, or all that have a value if it replaces the object. */
-function typedInputs({ form, values, edits }: Filled, replaces: boolean): Typed[] {
+/** Returns the inputs that a command must name: the edited ones, and all that have a value if it replaces or restates the object. */
+function typedInputs({ form, values, edits }: Filled, { replaces = false, restates = false } = {}): Typed[] {
   const typed = (path: string, value: unknown): Typed => ({ path, text: values[path]?.trim() ?? "", value, edits: edits.filter(({ input }) => input.path === path), values, isNew: form.isNew });
-  if (!replaces && !form.isNew) return [...new Map(edits.map(({ input, after }) => [input.path, typed(input.path, after)])).values()];
+  if (!replaces && !restates && !form.isNew) return [...new Map(edits.map(({ input, after }) => [input.path, typed(input.path, after)])).values()];
 
   return form.entries.flatMap(({ input, shown, read, before }) => {
     const isEdited = form.isNew || edits.some((edit) => edit.input.path === input.path);
     const applies = shown.every(({ when }) => when?.(values) ?? true);
     const value = !applies ? undefined : isEdited ? read(values, before) : before;
-    return value === undefined || value === input.default ? [] : typed(input.path, value);
+    const isReset = restates && isEdited && applies && !form.isNew;
+    return !isReset && (value === undefined || value === input.default) ? [] : typed(input.path, value);
   });
 }
 
@@ -37,7 +38,7 @@ export function commandOf(filled: Filled): string {
   const command = COMMANDS[kind];
   const [verb, names, base] = command?.start(key as Values, form.isNew, values) ?? [];
 
-  const inputs = typedInputs(filled, Boolean(command?.replaces)).filter(({ path }) => !KINDS[kind].key.includes(path));
+  const inputs = typedInputs(filled, command).filter(({ path }) => !KINDS[kind].key.includes(path));
   const spelled = inputs.map((typed) => command?.options[typed.path]?.(typed));
   if (verb && !spelled.includes(undefined)) return novacron(verb, names, Object.assign({}, base, ...spelled) as Options);
 

@@ -5,7 +5,7 @@ import { moneyInput } from "../pages/cost/money";
 import { nicText } from "../pages/create/nics";
 import { orderOption } from "../pages/create/order";
 import { fromLines, toPairs, words } from "../pages/create/pairs";
-import { type Options, inProject } from "../ui/command";
+import { type Options, WHOLE_CLUSTER, inProject, scopeOption } from "../ui/command";
 import type { Values } from "../ui/draft";
 import type { Edit } from "./request";
 
@@ -27,6 +27,8 @@ interface Command {
   start: (key: Values, isNew: boolean, values: Values) => [verb: string, names: (string | undefined)[], options?: Options];
   /** Whether it resets the options that it does not get. */
   replaces?: boolean;
+  /** Whether it needs some options each time, and keeps those that it does not get. */
+  restates?: boolean;
   options: Record<string, Spelling>;
 }
 
@@ -42,6 +44,8 @@ const toggle = (name: string): Spelling => ({ value }) => ({ [`${name}=${Boolean
 const pairs = (name: string): Spelling => ({ value }) => ({ [name]: toPairs(value as Values) });
 /** `KEY=VALUE` sets an entry, and the key with `removal` after it removes one. */
 const entries = (name: string, removal = "-"): Spelling => ({ edits }) => ({ [name]: edits.map(({ entry, after }) => (after === undefined ? entry + removal : `${entry}=${after}`)) });
+/** The labels of a `set` replace the old ones, so the last ones must be removed by name. */
+const selector: Spelling = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
 const ifNew = (spelling: Spelling, otherwise?: Spelling): Spelling => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
 /** For an input that `start` has named. */
 const inStart: Spelling = () => ({});
@@ -194,8 +198,8 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   },
   "alert-rule": {
     start: ({ name }, _, { signal, test = "", value }) => ["alert-rule set", [name, signal], { [test]: test === "absent" || value || "0" }],
-    replaces: true,
-    options: { signal: inStart, test: inStart, value: inStart, withinMs: option("within"), forMs: option("for"), project: option("project"), labels: pairs("label"), severity: option("severity"), summary: option("summary") },
+    restates: true,
+    options: { signal: inStart, test: inStart, value: inStart, withinMs: option("within"), forMs: option("for"), project: option("project", WHOLE_CLUSTER), labels: selector, severity: option("severity"), summary: option("summary") },
   },
   receiver: {
     start: ({ name }, isNew) => (isNew ? ["receiver create", [name], URL_FILE] : ["receiver update", [name]]),
@@ -213,10 +217,10 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   },
   silence: {
     start: named("silence set"),
-    replaces: true,
+    restates: true,
     options: {
       rule: option("rule"),
-      project: option("project"),
+      project: option("project", WHOLE_CLUSTER),
       of: option("of"),
       reason: option("reason"),
       until: ({ text }) => (/^\d+[smhd]$/.test(text) ? { for: text } : undefined),
@@ -224,10 +228,10 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   },
   "migration-policy": {
     start: named("migration-policy set"),
-    replaces: true,
+    restates: true,
     options: {
-      project: option("project"),
-      labels: pairs("label"),
+      project: option("project", WHOLE_CLUSTER),
+      labels: selector,
       bandwidthMibPerSecond: option("bandwidth"),
       downtimeMs: ({ value }) => ({ downtime: String(value) }),
       neverSlowDown: flag("never-slow-down"),
@@ -242,7 +246,7 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   "backup-policy": {
     start: ({ name }, isNew, { store }) => [isNew ? "backup-policy set" : "backup-policy update", [name], isNew ? { snapshots: store === "", replica: store === undefined } : {}],
     options: {
-      project: option("project", null),
+      project: option("project", WHOLE_CLUSTER),
       labels: entries("label"),
       store: ifNew(option("store")),
       copyTo: option("copy-to", null),
@@ -288,7 +292,7 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   },
   standby: {
     start: ({ project }) => ["standby set", [project]],
-    replaces: true,
+    restates: true,
     options: {
       to: option("to"),
       rpoSeconds: option("rpo"),
@@ -349,7 +353,7 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
     options: { url: option("url"), clientId: option("client-id"), clientSecret: file("client-secret-file"), groupsClaim: option("groups-claim", "groups"), scopes: option("scopes", null) },
   },
   member: {
-    start: ({ issuer, user, group, project }) => ["member add", [], { issuer, user, group, project }],
+    start: ({ issuer, user, group, project }) => ["member add", [], { issuer, user, group, ...scopeOption(project) }],
     replaces: true,
     options: { role: option("role"), only: list("only"), labels: pairs("label") },
   },

@@ -64,7 +64,7 @@ function useReferences({ kind, object, only, adjust = {} }: FormSpec): Record<st
     const options = (names[refers] ?? []).map((name): [string, string] => [name, name]);
     const none = INPUT_TEXTS[kind]?.find(([, texts]) => path in texts)?.[1][path]?.[2]?.placeholder ?? text.create.any;
     const isNeeded = required || (path === "project" && KINDS[kind].inProject);
-    adjusted[path] = { options: isNeeded ? options : [["", none], ...options], ...adjust[path] };
+    adjusted[path] = { options: isNeeded ? options : [["", none], ...options, ...(adjust[path]?.moreOptions ?? [])], ...adjust[path] };
   }
   return adjusted;
 }

@@ -18,7 +18,12 @@ export interface Control<T = never> {
 }
 
 /** The properties in which an input's field differs from the usual one. */
-export type Adjustment = Partial<FieldSpec> & { codec?: Codec; control?: Control };
+export type Adjustment = Partial<FieldSpec> & {
+  codec?: Codec;
+  control?: Control;
+  /** Choices besides the objects that the input can name. */
+  moreOptions?: [string, string][];
+};
 
 export interface FormSpec {
   kind: KindName;

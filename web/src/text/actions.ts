@@ -166,6 +166,7 @@ export const actions = {
     of: "About",
     ofHint: "The name of a VM, host or node; empty for all.",
     everything: "everything",
+    allAlerts: "- (all alerts)",
     author: "By",
     until: "Ends",
     endSilence: "End",

@@ -87,6 +87,7 @@ export const verbTexts = {
     prepareWindows: "Run Sysprep in the guest and stop it first, so that new VMs get their own identities.",
     notStopped: (vm: string) => `${vm} is not shut down. The copy may then be like a disk after a power failure.`,
     unencrypted: "The VM's disks are encrypted, but the image is not.",
+    anywhere: "Any node may store the image, also where this VM must not be.",
     name: "Name of the image",
     task: (image: string) => `Template ${image}`,
     snapshot: "Taking a snapshot…",

@@ -7,7 +7,7 @@ import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
-import { novacron } from "../../ui/command";
+import { WHOLE_CLUSTER, novacron, scopeOption } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import type { Values } from "../../ui/draft";
 import { Labels } from "../../ui/facts";
@@ -24,7 +24,7 @@ const DAY = 86_400;
 async function accessFile(bearer = "", project = ""): Promise<string> {
   const { authority, clusterId } = await get<Version>("/v1/version");
   const endpoints = (cluster.get()?.nodes ?? []).map(({ apiAddress }) => apiAddress);
-  return `${JSON.stringify({ endpoints, authority, server_name: `${clusterId}.novacron`, bearer, project: project || undefined }, null, 2)}\n`;
+  return `${JSON.stringify({ endpoints, authority, server_name: `${clusterId}.novacron`, bearer, project: ["", WHOLE_CLUSTER].includes(project) ? undefined : project }, null, 2)}\n`;
 }
 
 /** The dashboard's URL for other users. This page may be served by a proxy on the user's own machine. */
@@ -55,7 +55,7 @@ async function create(values: Values) {
 function command(values: Values): string {
   const { name, project, days, labels, invite } = values;
   const label = Object.entries(fromLines(labels)).map((pair) => pair.join("="));
-  return novacron("credential create", [name], { ...rights(values), label, project, ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name || "NAME"}.json` });
+  return novacron("credential create", [name], { ...rights(values), label, ...scopeOption(project), ttl: `${days || 90}d`, invite: Boolean(invite), "access-out": !invite && `${name || "NAME"}.json` });
 }
 
 function NewCredential({ project: first }: { project: string }) {
@@ -69,7 +69,7 @@ function NewCredential({ project: first }: { project: string }) {
       fields={[
         { name: "name", label: text.columns.name, required: true },
         { name: "role", label: t.role, kind: "select", options: t.roles, value: "viewer" },
-        { name: "project", label: text.columns.project, kind: "select", options: own ? [[own, own]] : [["", t.whole], ...projects], value: first || own || "" },
+        { name: "project", label: text.columns.project, kind: "select", options: own ? [[own, own]] : [[WHOLE_CLUSTER, t.whole], ...projects], value: first || own || WHOLE_CLUSTER },
         { name: "days", label: t.days, kind: "number", value: "90", path: "ttlSeconds" },
         { name: "invite", label: t.invite, hint: t.inviteHint, kind: "check" },
         { name: "actions", label: t.actions, hint: t.actionsHint, path: "only" },
@@ -91,7 +91,7 @@ function revoke({ name = "", id, project }: Credential): void {
       verb={t.revoke}
       danger
       confirm={name}
-      command={() => novacron("credential revoke", [name], { project })}
+      command={() => novacron("credential revoke", [name], { project: project || WHOLE_CLUSTER })}
       run={() => change("POST", urlPath`/v1/credentials/${id}` + ":revoke")}
     >
       <p>{t.revokeEffect}</p>

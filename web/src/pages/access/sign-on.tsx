@@ -9,7 +9,7 @@ import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { AdminButton } from "../../ui/admin-button";
-import { Command, novacron } from "../../ui/command";
+import { Command, WHOLE_CLUSTER, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import type { Values } from "../../ui/draft";
 import { Labels } from "../../ui/facts";
@@ -53,7 +53,7 @@ function checkNewMember(values: Values): void {
 
 const nameOf = ({ user, group = "" }: Member) => user || m.group(group);
 
-const addMember = () => edit({ kind: "member", title: m.add, verb: m.add, adjust: MEMBER_FIELDS, check: checkNewMember });
+const addMember = () => edit({ kind: "member", title: m.add, verb: m.add, adjust: MEMBER_FIELDS, check: checkNewMember, more: ({ project }) => ({ project: project?.trim() || WHOLE_CLUSTER }) });
 
 const changeMember = (member: Member) => edit({ kind: "member", object: member, title: m.changeTitle(nameOf(member)), adjust: MEMBER_FIELDS, check: checkMember, children: <p>{m.changeEffect}</p> });
 
