@@ -200,8 +200,18 @@ async fn plan_and_apply_warn_before_they_act() {
         2,
         "`labels.team` is null",
     );
-    check("plan", "image, name: tiny, spec: {disk: new.qcow2}", 0, "not compared: `disk`");
-    check("apply -o json", "image, name: tiny, spec: {disk: new.qcow2}", 0, "not compared: `disk`");
+    check(
+        "plan",
+        "image, name: tiny, project: '-', spec: {disk: new.qcow2}",
+        0,
+        "not compared: `disk`",
+    );
+    check(
+        "apply -o json",
+        "image, name: tiny, project: '-', spec: {disk: new.qcow2}",
+        0,
+        "not compared: `disk`",
+    );
     check("apply --stopped", "vm, name: cold, spec: {image: tiny}", 0, "created");
     shell.check(&[("vm get cold -p shop -o json", 0, r#""power": "stopped""#)]);
 

@@ -214,7 +214,8 @@ async fn populate_project(lab: &Lab, name: &str) -> [String; 4] {
     held.await.unwrap();
     let row = json!({"project": name, "name": name});
     ok(&admin, "CreateNetwork", row).await;
-    ok(&admin, "CreateFirewall", json!({"project": name, "name": name, "spec": {}})).await;
+    ok(&admin, "CreateFirewall", json!({"project": name, "name": name, "spec": {"ports": ["22"]}}))
+        .await;
     let spec =
         json!({"template": v1::VmSpec { image: name.to_owned(), ..spec() }, "target": "load=1"});
     ok(&admin, "CreateVmGroup", json!({"project": name, "name": name, "spec": spec})).await;

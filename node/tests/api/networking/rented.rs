@@ -164,7 +164,11 @@ async fn vm_takes_its_nic_to_a_cloud_and_home_again() {
         ("vm update db --publish 5432 --publish 2222:22", 0, ""),
         ("firewall delete postgres --yes", 0, ""),
         ("vm stop db", 0, ""),
-        ("vm activate db-before-own", 0, "db.default.internal does not lead to VM db-before-own"),
+        (
+            "vm activate db-before-own --accept-loss firewall",
+            0,
+            "db.default.internal does not lead to VM db-before-own",
+        ),
         ("vm get db -o json", 0, "2222:22"),
     ]);
     check_holder("db-before-own");

@@ -32,7 +32,7 @@ async fn wide_credential_lends_no_rights() {
         (&migrate("muc"), 0, "can be migrated"),
         (&migrate("cluster:muc/shop"), 1, "muc/shop is not offered"),
         ("standby set shop --to muc/blue", 0, ""),
-        ("project update shop --rent muc=1/h,1/h --accept-loss standby", 0, ""),
+        ("project update shop --rent muc=1/h,1/h --accept-loss scope", 0, ""),
         ("standby get shop -o json", 0, "\"unoffered\": \"muc/blue\""),
     ]);
 }

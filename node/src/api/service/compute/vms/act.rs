@@ -10,7 +10,7 @@ use proto::{convert::invalid, v1};
 use serde::Deserialize;
 use tonic::Request;
 
-use super::{Api, MESSAGE};
+use super::{Api, MESSAGE, list::ensure_exclusions_exist};
 use crate::api::{
     Reply,
     change::{new_id, not_found},
@@ -77,7 +77,7 @@ fn select_vms<'a>(
     if filter.is_empty() && terms.is_empty() {
         return Err(invalid("filter", r#"is empty; `name:""` selects all VMs"#));
     }
-    ensure_exclusions_exist(view, &filter)?;
+    ensure_exclusions_exist(view, &filter, "filter")?;
 
     let matching = view.projects_of(&message.project)?.into_iter();
     let matching = matching.flat_map(|project| view.vms_from(project, None));
@@ -89,21 +89,4 @@ fn select_vms<'a>(
         1..=BATCH_MAX => Ok(vms),
         _ => Err(invalid("filter", format!("matches more than {BATCH_MAX} VMs; narrow it"))),
     }
-}
-
-/// Refuses a misspelt host or project after `!=`, which would spare no VM.
-fn ensure_exclusions_exist(view: &CallerView, filter: &Filter) -> Result<(), Rejected> {
-    // Other callers must not learn which names exist.
-    let Ok(state) = view.full_state() else { return Ok(()) };
-
-    let is_host = |name: &str| state.hosts.values().any(|host| host.name.as_str() == name);
-    if let Some(name) = filter.excluded("host").find(|name| !name.is_empty() && !is_host(name)) {
-        return Err(invalid("filter", format!("there is no host {name:?}")));
-    }
-
-    let is_project = |name: &str| state.projects.keys().any(|project| project.as_str() == name);
-    if let Some(name) = filter.excluded("project").find(|name| !is_project(name)) {
-        return Err(invalid("filter", format!("there is no project {name:?}")));
-    }
-    Ok(())
 }

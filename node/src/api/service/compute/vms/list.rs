@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::vm::Vm;
+use domain::{rejected::Rejected, vm::Vm};
 use proto::{convert, v1};
 use tonic::Status;
 
@@ -43,6 +43,13 @@ fn list_vm_page(
     message: v1::ListVmsRequest,
 ) -> Result<v1::ListVmsResponse, Status> {
     view.check_list(&message.project, message.page.as_ref())?;
+    if let Some(page) = message.page.as_ref().filter(|page| page.strict) {
+        let filter = Filter::parse(&page.filter, MESSAGE);
+        let checked =
+            filter.and_then(|filter| ensure_exclusions_exist(view, &filter, "page.filter"));
+        checked.map_err(errors::rejected)?;
+    }
+
     let projects = view.projects_of(&message.project)?;
     let terms = SearchTerms::parse("query", &message.query).map_err(errors::rejected)?;
     let matching_vms = |project, first| {
@@ -92,4 +99,25 @@ fn count_vms<'a>(view: &'a CallerView, vms: impl Iterator<Item = &'a Vm>) -> v1:
         counts.into_iter().map(|(group, vm_count)| (group.to_owned(), vm_count)).collect()
     });
     v1::VmCounts { total, phases, hosts, projects }
+}
+
+/// Refuses a misspelt host or project after `!=`, which would spare no VM. `source` is the request's field.
+pub(super) fn ensure_exclusions_exist(
+    view: &CallerView,
+    filter: &Filter,
+    source: &str,
+) -> Result<(), Rejected> {
+    // Other callers must not learn which names exist.
+    let Ok(state) = view.full_state() else { return Ok(()) };
+
+    let is_host = |name: &str| state.hosts.values().any(|host| host.name.as_str() == name);
+    if let Some(name) = filter.excluded("host").find(|name| !name.is_empty() && !is_host(name)) {
+        return Err(convert::invalid(source, format!("there is no host {name:?}")));
+    }
+
+    let is_project = |name: &str| state.projects.keys().any(|project| project.as_str() == name);
+    if let Some(name) = filter.excluded("project").find(|name| !is_project(name)) {
+        return Err(convert::invalid(source, format!("there is no project {name:?}")));
+    }
+    Ok(())
 }
