@@ -230,8 +230,12 @@ mod tests {
             };
             for option in options.filter(is_filter) {
                 let help = option.get_help().map(ToString::to_string).unwrap_or_default();
+                // Verbs of other resources select VMs too.
+                let selects_vms = help.starts_with("Instead of naming a VM");
+                let message = if selects_vms { "novacron.v1.Vm" } else { &message };
+
                 for example in help.split('`').skip(1).step_by(2) {
-                    let found = Filter::parse(example, &message).map_err(|refused| refused.message);
+                    let found = Filter::parse(example, message).map_err(|refused| refused.message);
                     assert!(
                         found.is_ok(),
                         "{} list -l '{example}': {found:?}",
