@@ -1,10 +1,15 @@
 //! A snapshot that a command takes for its own work.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use client::v1::{self, snapshots_client::SnapshotsClient};
 use jiff::Timestamp;
 
-use crate::{Session, call};
+use crate::Session;
+
+/// The longest wait for another operation of the VM. One Terraform run may take a snapshot and an image of it at once.
+const BUSY_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Names a snapshot that exists only during [`Temporary::with`].
 #[derive(Clone)]
@@ -39,7 +44,12 @@ impl Temporary {
             must_freeze: false,
             with_memory: false,
         };
-        let taken = call!(session, SnapshotsClient, create_snapshot, request).await?;
+        let taken =
+            session.client.call_when_idle(request, BUSY_TIMEOUT, async |channel, request| {
+                SnapshotsClient::new(channel).create_snapshot(request).await
+            });
+        let taken = taken.await?;
+
         session.pending.add(&self.name, leftover.clone());
         let done = match wait(session, &format!("snapshot of VM {} taken", self.vm), &taken).await {
             Ok(()) => work.await,
@@ -58,8 +68,11 @@ impl Temporary {
             (self.clone(), session.client.new_mutation().await?);
         let request =
             v1::SnapshotRequest { mutation, project, vm, snapshot: name, discard_memory: false };
-        let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
-        wait(session, &format!("snapshot {} deleted", self.name), &outcome).await
+        let deleted =
+            session.client.call_when_idle(request, BUSY_TIMEOUT, async |channel, request| {
+                SnapshotsClient::new(channel).delete_snapshot(request).await
+            });
+        wait(session, &format!("snapshot {} deleted", self.name), &deleted.await?).await
     }
 }
 
