@@ -217,6 +217,9 @@ async fn new_vm_is_the_same_from_every_client() {
     shell.ok("vm start call");
     ok(&lab.client(), "UpdateVm", json!({"vm": "call", "spec": spec})).await;
 
+    let spec = json!({"image": "tiny", "vcpus": 1, "memoryMib": 64, "pool": "shared", "hardwareVersion": 3, "failover": "restart"});
+    ok(&lab.client(), "UpdateVm", json!({"vm": "call", "spec": spec})).await;
+
     for name in ["typed", "file", "call"] {
         let spec = &json_of(&shell, &format!("vm get {name}"))["spec"];
         let defaults = json!([spec["hardwareVersion"], spec["cpu"], spec["failover"]]);

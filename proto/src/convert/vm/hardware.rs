@@ -55,6 +55,11 @@ pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
         (old.start_delay_s > 0 && !spec.failover_after.is_empty()).then_some(old.start_delay_s);
     spec.start_delay_seconds = spec.start_delay_seconds.or(old_delay);
 
+    // A program that sends its first spec again must not undo the defaults.
+    if spec.cpu.is_empty() && old.cpu == CPU_BASELINE {
+        spec.cpu.clone_from(&old.cpu);
+    }
+
     if spec.hardware_version != 0 {
         return;
     }
@@ -62,10 +67,6 @@ pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
     let has_none =
         texts.iter().all(|it| it.is_empty()) && spec.cdroms.is_empty() && spec.devices.is_empty();
 
-    // A program that sends its first spec again must not undo the defaults.
-    if spec.cpu.is_empty() && old.cpu == CPU_BASELINE {
-        spec.cpu.clone_from(&old.cpu);
-    }
     if spec.failover.is_empty()
         && old.failover == Failover::Restart
         && failover_obstacle(spec).is_none()
