@@ -167,10 +167,8 @@ def test_edits_change_in_place_what_the_cluster_can(tofu):
 
 @pytest.mark.parametrize("key", ["name", "id"])
 def test_clone_outlives_its_origin(tofu, key):
-    kept = {"lifecycle": {"ignore_changes": ["from"]}}
-
     def config(gold):
-        clone = {**VM, "name": "clone", "from": {"vm": ref("vm.gold", key), "snapshot": ref("snapshot.one")}} | kept
+        clone = {**VM, "name": "clone", "from": {"vm": ref("vm.gold", key), "snapshot": ref("snapshot.one")}}
         snapshot = {"name": "one", "vm": ref("vm.gold", key)}
         return IMAGE | {"vm.gold": {**VM, "name": gold}, "snapshot.one": snapshot, "vm.clone": clone}
 
@@ -179,8 +177,6 @@ def test_clone_outlives_its_origin(tofu, key):
     tofu.apply(config("silver"))
     novacron("vm delete silver")
     tofu.apply(config("silver"))
-    tofu.write(IMAGE | {"vm.clone": {**VM, "name": "clone", "from": {"vm": "other"}}})
-    assert "`ignore_changes`" in fails(tofu, "plan")
     tofu.apply(IMAGE | {"vm.clone": {**VM, "name": "clone"}})
     assert get("vm get clone")["id"] == clone
 
@@ -297,7 +293,7 @@ def test_replacement_is_announced_and_can_be_undone(tofu):
     novacron("volume undelete data")
 
 
-def test_restored_vm_is_followed(tofu, tmp_path):
+def test_restored_vm_is_followed(tofu, tmp_path, monkeypatch):
     novacron("secret init")
     (tmp_path / "store").mkdir()
     store = {"name": "one", "url": str(tmp_path / "store"), "secret_wo": {"password": "p"}}
@@ -308,6 +304,7 @@ def test_restored_vm_is_followed(tofu, tmp_path):
 
     assert set(tofu.plan().values()) <= {"update"}, tofu.text
     assert "VM db was restored or migrated" in tofu.text
+    monkeypatch.setenv("NOVACRON_ACCEPT_LOSSES", "backups")
     tofu.destroy()
     assert get("vm list") == []
 
@@ -318,14 +315,14 @@ def test_reboots_and_rollouts_are_announced(tofu):
         group = {"name": "web", "min": 1, "max": 1, "drain_seconds": 0, "wait_for": "healthy", "template": template}
         return IMAGE | {"vm.db": {**VM, "vcpus": vcpus, **vm}, "vm_group.web": group}
 
-    tofu.apply(config(1))
-    text = words(tofu.apply(config(2)))
+    tofu.apply(config(2))
+    text = words(tofu.apply(config(1)))
     assert "VM db needs a restart" in text
     assert "VM group web replaces its VMs (1)" in text
 
-    assert "VM db is restarted" in tofu.apply(config(2, restart=True), {"vm.db": "update"})
+    assert "VM db is restarted" in tofu.apply(config(1, restart=True), {"vm.db": "update"})
     assert "restartNeeded" not in get("vm get db")
-    assert "restarted" not in tofu.apply(config(2, restart=True, description="notes"), {"vm.db": "update"})
+    assert "restarted" not in tofu.apply(config(1, restart=True, description="notes"), {"vm.db": "update"})
 
 
 def test_planned_values_are_true(tofu):

@@ -112,6 +112,8 @@ def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources, m
     data = keys | {"host.one": {"name": "host-0001"}, "pool.shared": {"name": "shared"}}
     data = {address: {k: v for k, v in key.items() if v} for address, key in data.items()}
     updates = {address: "update" for address in last if unreadable & set(last[address])}
+    # Nor can it tell how the file spells the whole cluster, or that it leaves a default out of a template.
+    updates |= {address: "update" for address in last if last[address].get("project") == "-" or "vm_group" in address}
     tofu.apply(last, updates, data=data, **{"import": imports})
     assert examples.SECRET not in Path("terraform.tfstate").read_text()
 

@@ -99,13 +99,14 @@ def test_unknown_values_destroy_nothing(tofu):
 
     before = ids()
 
-    set_late(project="shop", image="next", data="#!/two", encrypt=False)
-    assert fails(tofu, "apply", "-auto-approve").count("Error: ") == 2
-
     for values in {"other": 1}, {}:
         set_late(**values)
         apply_in_place(tofu, resources)
         assert (ids(), snapshots("db")) == (before, taken)
+
+    set_late(project="shop", image="next", data="#!/two", encrypt=False)
+    assert fails(tofu, "apply", "-auto-approve").count("Error: ") == 2
+    assert (ids(), snapshots("db")) == (before, taken)
 
 
 def test_same_content_and_options_of_the_creation_change_nothing(tofu, tmp_path):
@@ -160,7 +161,7 @@ def test_new_address_or_project_name_fails_the_plan(tofu):
         ({"volume.other": volume}, "volume data would be destroyed"),
         (each, "VM a would be destroyed"),
         (counted("b"), "VM b would be destroyed"),
-        ({"project.shop": {"name": "store"}}, "project shop cannot be renamed"),
+        ({"project.shop": {"name": "store"}}, "add the new project as another resource"),
     ]:
         tofu.write(base | edit)
         assert message in fails(tofu, "plan")

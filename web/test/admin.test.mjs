@@ -88,7 +88,8 @@ test("a VM's disks move to a pool and back, and are encrypted", async () => {
 
 test("a volume is moved, renamed, deleted, undeleted and purged", async () => {
   await api("POST", `${PROJECT}/volumes`, { name: "data", sizeMib: 16 });
-  await untilEnded(cluster, await api("POST", `${PROJECT}/volumes/data:attach`, { vm: "db" }));
+  const mutation = { acceptLosses: ["encryption"] };
+  await untilEnded(cluster, await api("POST", `${PROJECT}/volumes/data:attach`, { vm: "db", mutation }));
   const page = await visit("/volumes");
   const choose = async (verb, fields) => {
     await button(page, "Actions for data").click();
