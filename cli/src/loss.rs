@@ -1,6 +1,8 @@
 //! Prints the losses and warnings of a change, each once. The cluster finds them; on a terminal, losses are asked about
 //! first.
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 use client::{Code, v1};
 use domain::rejected::Reason;
@@ -16,6 +18,19 @@ impl Session {
         if !self.output.is_structured() {
             self.warn_of_losses(&outcome.losses, outcome.more_losses);
             self.print_warnings(&outcome.warnings);
+            self.hint_at_refusal(&outcome.losses);
+        }
+    }
+
+    /// Says that the real change would be refused. Only a dry run has losses that nobody has accepted.
+    fn hint_at_refusal(&self, losses: &[v1::Loss]) {
+        let open = losses.iter().filter(|loss| self.client.is_refused_for(loss));
+        let words = Vec::from_iter(BTreeSet::from_iter(open.map(|loss| loss.what.as_str())));
+        if !words.is_empty() {
+            self.hint(&format!(
+                "a script needs `--accept-loss {}` for this change",
+                words.join(",")
+            ));
         }
     }
 

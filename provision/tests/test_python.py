@@ -87,6 +87,10 @@ def test_project_holds_for_every_kind_and_a_wider_scope_must_be_accepted():
         novacron.Client().create_credential(name="unset", role="viewer")
     with pytest.raises(novacron.Error, match="project is empty"):
         novacron.Client(project="")
+    with pytest.raises(novacron.Error, match="`labels` is empty"):
+        client.create_credential(name="wide", only="power", labels={})
+    with pytest.raises(novacron.Error, match="`fromPrefixes` is empty"):
+        client.create_firewall(name="wide", spec={"fromPrefixes": [], "ports": ["22"]})
 
     rule = {"signal": "vm-down", "test": "above"}
     client.set_alert_rule(alert_rule="down", rule=rule)

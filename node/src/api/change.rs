@@ -155,7 +155,7 @@ impl Api {
                         ))
                         .await?;
                     }
-                    done => return done.map(Response::new),
+                    done => return done.map(|outcome| Response::new(accepted.mark(outcome))),
                 }
 
                 since = Revision::from_u64(self.view(None).await?.revision());

@@ -13,6 +13,8 @@ use serde_json::Value;
 
 mod hint;
 
+pub(super) use hint::nearest;
+
 const TERMS_MAX: usize = 16;
 const BYTES_MAX: usize = 1_024;
 
@@ -88,6 +90,16 @@ impl Filter {
         let excludes =
             move |term: &&Term| term.comparison == Comparison::Differs && term.path == [field];
         self.0.iter().filter(excludes).map(|term| term.value.as_str())
+    }
+
+    /// Returns the keys of the labels that must differ from a value.
+    pub(super) fn excluded_labels(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|term| match &term.path[..] {
+            [.., parent, key] if parent == "labels" && term.comparison == Comparison::Differs => {
+                Some(key.as_str())
+            }
+            _ => None,
+        })
     }
 
     /// Whether every row passes.

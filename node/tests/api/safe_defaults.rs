@@ -46,6 +46,14 @@ async fn loss_is_refused_until_its_word_accepts_it() {
         "vm create old --image tiny --nic lab --label app=old --publish 2222:22",
         "vm delete old",
         "firewall delete ssh",
+        "firewall create admin --to app=jump --from 192.0.2.0/24 --port 22",
+        "vm create jump --image tiny --nic lab --label app=jump",
+        "firewall create idle --to app=idle --port 80",
+        "vm-group create idle --image tiny --nic lab --label app=idle --min 0 --max 2",
+        "host label host-0001 country=DE",
+        "vm create bound --image tiny --where eu",
+        "vm update bound --where DE",
+        "alert-rule set down vm-running --below 1 -l app=db",
     ])
     .await;
 
@@ -54,6 +62,12 @@ async fn loss_is_refused_until_its_word_accepts_it() {
         ("firewall update pg --port 1-65535", "scope"),
         ("firewall update pg --from 0.0.0.0/0", "scope"),
         ("firewall create open --to app=pool --from any", "scope"),
+        ("firewall create renamed --to app=jump --port 20-25", "scope"),
+        ("vm update jump --nic bridge:br0", "firewall"),
+        ("firewall delete idle", "firewall"),
+        ("vm update bound --where DE,US", "place"),
+        ("alert-rule set down vm-running --below 1 -l app=dbb", "scope"),
+        ("backup-policy set hourly --hours sun", "snapshots"),
         ("vm undelete old", "firewall"),
         ("backup-policy set hourly --every 7d", "snapshots"),
         ("backup-policy set weaker --snapshots -l tier=gold -l app=db --every 30d", "snapshots"),
@@ -76,6 +90,7 @@ async fn loss_is_refused_until_its_word_accepts_it() {
         ]);
     }
 
+    shell.check(&[("vm stop -l labels.teir!=gold", 2, "did you mean \"tier\"?")]);
     shell.check(&[("vm update db --description x --accept-loss firewal", 2, "use backups, ")]);
     lab.cluster.stop().await;
 }
@@ -238,6 +253,7 @@ async fn cloud_takes_no_protection_or_budget_unasked() {
     crate::money::cost_cli::add_provider(&shell, "").await;
 
     shell.check(&[
+        ("vm migrate db --to cloud --dry-run", 0, "needs `--accept-loss snapshots`"),
         ("vm migrate db --to cloud", 1, "VM db gets no scheduled snapshots in a cloud"),
         ("provider update cloud --budget none", 1, "provider cloud loses its budget"),
         ("provider update cloud --budget none --accept-loss scope", 0, ""),

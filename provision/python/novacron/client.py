@@ -27,6 +27,10 @@ WATCH_TIMEOUT_S = 20
 # The gRPC codes after which another attempt may succeed: cancelled, deadline exceeded and unavailable.
 TRANSIENT = (1, 4, 14)
 EMPTY_PROJECT = "the project is empty; name one, or leave it out"
+# The fields that limit what a call's object allows.
+LIMITS = dict.fromkeys(["CreateFirewall", "UpdateFirewall"], ("fromPrefixes", "ports")) | dict.fromkeys(
+    ["CreateCredential", "AddMember"], ("only", "labels")
+)
 
 # The calls whose objects belong either to a project or to the whole cluster: by their request, or by a field of it.
 OWNED = re.compile(r"(Create|Get|Revoke)Credential|(Add|Get|Remove)Member|(Create|Get|Delete|Retire|Undelete)Image")
@@ -51,6 +55,17 @@ def result_type(method: str) -> Any:
     """Returns the type that the method for a call, such as `ListVms`, declares as its result."""
     name = re.sub(r"(?<=.)([A-Z])", r"_\1", method).lower()
     return types_of(getattr(Methods, name))["return"]
+
+
+def refuse_empty_limits(method: str, fields: Mapping[str, Any]) -> None:
+    """Refuses an empty value that would lift a limit. The API takes it as absent."""
+    if fields.get("project") == "":
+        raise Error(EMPTY_PROJECT)
+
+    values = fields.get("spec", {}) if method.endswith("Firewall") else fields
+    for name in LIMITS.get(method, ()):
+        if values.get(name) in ("", [], {}):
+            raise Error(f"`{name}` is empty, which would set no limit; give it a value, or leave it out")
 
 
 def with_project(method: str, fields: dict[str, Any], project: str) -> dict[str, Any]:
@@ -100,8 +115,7 @@ class Client(Methods):
         verb, path, has_body, is_change = METHODS[method]
         fields = {name: value for name, value in request.items() if value is not None}
         if is_change:
-            if fields.get("project") == "":
-                raise Error(EMPTY_PROJECT)
+            refuse_empty_limits(method, fields)
             accepted = {"acceptLosses": self.accept_losses} if self.accept_losses else {}
             fields["mutation"] = {"requestId": str(uuid.uuid4()), **accepted, **fields.get("mutation", {})}
         if self._chosen_project:

@@ -3050,7 +3050,7 @@ export interface components {
             /** @description The loss as a sentence. */
             message?: string;
             name?: string;
-            /** @description Whether it cannot be undone, so that the change is refused unless its Mutation accepts it. */
+            /** @description Whether it cannot be undone, and the Mutation does not accept it. The change is then refused. */
             needsAcceptance?: boolean;
             /** @description Empty for an object of the whole cluster. */
             project?: string;

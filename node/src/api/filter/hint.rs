@@ -7,7 +7,10 @@ use serde_json::Value;
 const STATE_FIELDS: [&str; 3] = ["phase", "state", "status"];
 
 /// Returns the known word that `typed` is a misspelling of.
-fn nearest<'a>(typed: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+pub(in crate::api) fn nearest<'a>(
+    typed: &str,
+    known: impl Iterator<Item = &'a str>,
+) -> Option<&'a str> {
     let typed = typed.to_lowercase();
     let distances = known.map(|word| (strsim::damerau_levenshtein(word, &typed), word));
     // Stricter than one in three, so that a label such as `role` is not taken for a field.

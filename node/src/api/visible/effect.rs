@@ -61,15 +61,15 @@ effects! {
     NoSnapshots = Loss "snapshots", Refused;
     /// A VM loses its replica, or that is updated less often.
     NoReplica = Loss "replica", Refused;
-    /// A VM is no longer copied to its standby site.
+    /// A VM is no longer copied to its standby site, or less often.
     NoStandby = Loss "standby", Refused;
     /// A VM loses its last firewall. Or it has none, and gets an external address, or is back with one or with a published port.
     Exposed = Loss "firewall", Refused;
-    /// A firewall, member, policy or silence covers more, an alert rule covers other VMs, or a project or provider loses a limit.
+    /// A port opens to every source, a firewall, member, policy or silence covers more objects, an alert rule covers other VMs, or a project or provider loses a limit.
     Widened = Loss "scope", Refused;
     /// The data of an encrypted VM reach a plain volume or an image, or a group stops encrypting.
     Unencrypted = Loss "encryption", Refused;
-    /// The disk of a VM with rules for places becomes an image, which any node may store, or a group loses such rules.
+    /// A VM or group may run in more countries or without an attestation, or its disk becomes an image, which any node may store.
     Misplaced = Loss "place", Refused;
     /// A VM that migrates to a cloud leaves its network and its firewalls. `--drop-nic` accepts that.
     LeftNetwork = Loss "network", Refused;
@@ -222,6 +222,14 @@ impl Accepted {
 
     pub(in crate::api) fn is_all(&self) -> bool {
         self.0.iter().any(|word| word == ALL_LOSSES)
+    }
+
+    /// Shows which losses of an outcome the request has not accepted.
+    pub(in crate::api) fn mark(&self, mut outcome: v1::Outcome) -> v1::Outcome {
+        for loss in &mut outcome.losses {
+            loss.needs_acceptance &= !self.is_all() && !self.0.contains(&loss.what);
+        }
+        outcome
     }
 
     /// Refuses a change with a loss that cannot be undone, and is not accepted.

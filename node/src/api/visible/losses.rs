@@ -1,6 +1,7 @@
 //! The losses of a change. They are found by comparing two states, so no command has to know its consequences.
 
 mod deletion;
+mod firewalls;
 mod leaks;
 mod new_vm;
 mod purges;
@@ -109,19 +110,38 @@ impl CallerView {
     fn losses_of_survivors(&self, before: &State, changes: &[Change]) -> Vec<Consequence> {
         let after = self.state();
         let vms = affected_vms(before, changes).into_iter().filter_map(|(id, affected)| {
-            let new = after.vms.get(&id)?;
-            let remains = self.sees_row(&**new) && !new.deleting && new.passive().is_none();
-            remains.then(|| match before.vms.get(&id) {
-                Some(old) => vm_losses((before, old), (after, new), affected),
-                None => new_vm::losses(before, after, new),
-            })
+            let new = after.vms.get(&id).filter(|new| self.sees_row(&***new) && !new.deleting)?;
+            match (before.vms.get(&id), new.passive()) {
+                (Some(old), None) => Some(vm_losses((before, old), (after, new), affected)),
+                (None, None) => Some(new_vm::losses(before, after, new)),
+                // A passive copy starts behind this cluster's firewalls.
+                (Some(old), Some(_)) if old == new && affected.network => {
+                    Some(vm_losses((before, old), (after, new), NETWORK))
+                }
+                (Some(_) | None, Some(_)) => None,
+            }
         });
         let groups = changes.iter().filter_map(|change| {
             let Change::VmGroup(Row::Put(new)) = change else { return None };
             let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(&**new))?;
             Some(group_losses((before, old), (after, new)))
         });
-        groups.chain(vms).flatten().collect()
+        let empty_groups = changes.iter().map(|change| self.losses_of_empty_groups(before, change));
+        groups.chain(empty_groups).chain(vms).flatten().collect()
+    }
+
+    /// Returns what a changed firewall takes from the groups that have no VM to show it.
+    fn losses_of_empty_groups(&self, before: &State, change: &Change) -> Vec<Consequence> {
+        let Change::Firewall(row) = change else { return Vec::new() };
+        let (after, (project, _)) = (self.state(), key(row));
+
+        let groups = after.vm_groups.values().filter(|group| {
+            group.project == project && after.group_members(group.id).next().is_none()
+        });
+        let losses = groups.filter_map(|group| {
+            Some(group_loss(group, firewalls::group_loss((before, group), (after, group))?))
+        });
+        losses.collect()
     }
 }
 
@@ -157,11 +177,12 @@ fn affected_vms(before: &State, changes: &[Change]) -> BTreeMap<VmId, Affected> 
             add(&mut before.vms.keys().copied(), PROTECTION);
         } else if let Change::Standby(Row::Put(row)) = change {
             add(&mut before.vms_in(&row.project).map(|vm| vm.id), PROTECTION);
-        } else if let Change::Firewall(row) = change
-            && let Some(old) = before.firewalls.get(&key(row))
-        {
-            let vms = before.vms_labelled(&old.project, &old.spec.to);
-            add(&mut vms.into_iter().map(|vm| vm.id), NETWORK);
+        } else if let Change::Firewall(row) = change {
+            let new = if let Row::Put(new) = row { Some(new) } else { None };
+            for firewall in before.firewalls.get(&key(row)).into_iter().chain(new) {
+                let vms = before.vms_labelled(&firewall.project, &firewall.spec.to);
+                add(&mut vms.into_iter().map(|vm| vm.id), NETWORK);
+            }
         } else if let Change::Address(row) = change {
             let old = before.addresses.get(&key(row)).and_then(|old| old.vm);
             let new = if let Row::Put(new) = row { new.vm } else { None };
@@ -224,8 +245,9 @@ fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<
     if is_renamed {
         kept.remove(&Asset::DnsName);
     }
-    // Nothing reaches a VM without an address.
-    if new.1.addresses.is_empty() {
+    // Nothing reaches a VM without an address, except on a bridge.
+    let has_new_bridge = firewalls::has_bridge(&new.1.spec) && !firewalls::has_bridge(&old.1.spec);
+    if new.1.addresses.is_empty() && !has_new_bridge {
         kept.insert(Asset::Firewall);
     }
     let mut lost = &assets(old, affected) - &kept;
@@ -241,6 +263,11 @@ fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<
     }
     if affected.protection {
         lost.extend(retention::weaker_policies(old, new));
+        lost.extend(retention::left_behind(old, new.1));
+        lost.extend(leaks::weaker_spec(new.0, &old.1.spec, &new.1.spec));
+    }
+    if affected.network {
+        lost.extend(firewalls::vm_loss(old, new));
     }
     lost.into_iter().map(|loss| vm_loss(old.1, loss)).collect()
 }
@@ -328,30 +355,19 @@ fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Ve
     let all = [
         (Effect::Shrinks, shrinks),
         (Effect::Shrinks, disks),
-        (Effect::Exposed, opens_members(old, (after, new))),
-        (Effect::Unencrypted, leaks::plain_members(old.1, new)),
-        (Effect::Misplaced, leaks::unbound_members(old.1, new)),
         (Effect::PaidHourly, (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
     ];
-    let losses = all.into_iter().filter_map(|(effect, predicate)| {
-        Some(about(new, effect, format!("VM group {} {}", new.name, predicate?)))
-    });
-    losses.collect()
+    let losses = all.into_iter().filter_map(|(effect, predicate)| Some((effect, predicate?)));
+    let losses = losses.chain(firewalls::group_loss(old, (after, new))).chain(leaks::weaker_spec(
+        after,
+        &old.1.template.spec,
+        &new.template.spec,
+    ));
+    losses.map(|loss| group_loss(new, loss)).collect()
 }
 
-/// Describes a new template whose members no firewall selects, although one did before.
-fn opens_members(
-    (before, old): (&State, &VmGroup),
-    (after, new): (&State, &VmGroup),
-) -> Option<String> {
-    let is_selected = |state: &State, group: &VmGroup| {
-        let mut firewalls = state.firewalls.values().filter(|row| row.project == group.project);
-        firewalls.any(|row| label::has_all(&group.template.spec.labels, &row.spec.to))
-    };
-
-    let has_nics = [old, new].iter().all(|group| !group.template.spec.nics.is_empty());
-    (has_nics && is_selected(before, old) && !is_selected(after, new))
-        .then(|| "loses its last firewall, so its new VMs accept every connection".to_owned())
+fn group_loss(group: &VmGroup, (effect, predicate): (Effect, String)) -> Consequence {
+    about(group, effect, format!("VM group {} {predicate}", group.name))
 }
 
 /// Describes the members that a change of a group removes without keeping their disks.

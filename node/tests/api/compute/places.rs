@@ -77,6 +77,7 @@ async fn rules_choose_the_host_and_survive_clones_and_older_clients() {
     assert_eq!((&copy["placement"], &copy["until"]), (&stored["placement"], &Value::Null));
 
     // A client writes the spec back without these fields.
+    admin.accept_losses(["place".to_owned()]);
     let bare = spec(json!({}));
     for (exact, fields) in [(false, Value::Null), (true, json!(["placement", "until"]))] {
         let plan = json!({"vms": [{"name": "web", "spec": bare}], "exact": exact});

@@ -1,5 +1,7 @@
 //! Changes that take a VM's data out of its encryption, or out of the places that its rules allow.
 
+use std::collections::BTreeSet;
+
 use domain::{
     State,
     event::Change,
@@ -7,7 +9,6 @@ use domain::{
     name::Name,
     table::Row,
     vm::{Vm, VmSpec},
-    vm_group::VmGroup,
 };
 
 use crate::api::visible::{
@@ -42,16 +43,35 @@ impl CallerView {
     }
 }
 
-/// Describes a group whose new template is not encrypted, although its old one was.
-pub(super) fn plain_members(old: &VmGroup, new: &VmGroup) -> Option<String> {
-    (old.template.spec.encrypt && !new.template.spec.encrypt)
-        .then(|| "no longer encrypts its VMs".to_owned())
+/// Returns the safeguards that the new spec of a VM or a group lacks, each with the sentence without its subject.
+pub(super) fn weaker_spec(state: &State, old: &VmSpec, new: &VmSpec) -> Vec<(Effect, String)> {
+    let mut lost = Vec::new();
+    if old.encrypt && !new.encrypt {
+        lost.push((Effect::Unencrypted, "is no longer encrypted".to_owned()));
+    }
+
+    let (old, new) = (&old.placement, &new.placement);
+    if allows_more_countries(state, &old.countries, &new.countries) {
+        let places = Vec::from_iter(old.countries.iter().map(String::as_str)).join(", ");
+        lost.push((Effect::Misplaced, format!("may run outside {places}")));
+    }
+    for name in old.attested.difference(&new.attested) {
+        lost.push((
+            Effect::Misplaced,
+            format!("may run on hosts that are not attested for {name}"),
+        ));
+    }
+    lost
 }
 
-/// Describes a group whose new template has no rules for places, although its old one had.
-pub(super) fn unbound_members(old: &VmGroup, new: &VmGroup) -> Option<String> {
-    (has_rules_for_places(&old.template.spec) && !has_rules_for_places(&new.template.spec))
-        .then(|| "loses its rules for places, so its new VMs may run anywhere".to_owned())
+/// Compares two sets of countries and territories. An empty one allows all.
+fn allows_more_countries(state: &State, old: &BTreeSet<String>, new: &BTreeSet<String>) -> bool {
+    let was_allowed = |code: &String| old.iter().any(|place| state.includes_country(place, code));
+    let is_within = |place: &String| {
+        let territory = Name::new(place).ok().and_then(|name| state.territories.get(&name));
+        territory.map_or_else(|| was_allowed(place), |row| row.countries.iter().all(was_allowed))
+    };
+    !old.is_empty() && old != new && (new.is_empty() || !new.iter().all(is_within))
 }
 
 fn has_rules_for_places(spec: &VmSpec) -> bool {

@@ -28,6 +28,14 @@ impl CallerView {
             }
         }
 
+        if let Change::Standby(Row::Put(new)) = change {
+            let [old_rpo_s, new_rpo_s] = [before, self.state()]
+                .map(|state| state.outbound(&new.project).map(|outbound| outbound.rules.rpo_s));
+            let message =
+                format!("project {} is copied to its standby site less often", new.project);
+            return (new_rpo_s? > old_rpo_s?).then(|| about(&**new, Effect::NoStandby, message));
+        }
+
         let Change::BackupPolicy(Row::Put(new)) = change else { return None };
         let old = before.backup_policies.get(&new.name).filter(|_| self.sees_row(&**new))?;
 
@@ -105,7 +113,7 @@ fn weakening(old: &BackupPolicy, new: &BackupPolicy, what: &str) -> Option<Strin
 /// Describes what the new rules no longer copy.
 fn lower_coverage(old: &Rules, new: &Rules) -> Vec<String> {
     let mut limits = Vec::new();
-    if new.every_s > old.every_s {
+    if longest_gap_s(new) > longest_gap_s(old) {
         limits.push("a longer interval".to_owned());
     }
     if let Some(store) = old.copy_to.as_ref().filter(|_| new.copy_to.is_none()) {
@@ -115,6 +123,24 @@ fn lower_coverage(old: &Rules, new: &Rules) -> Vec<String> {
     let skipped = new.skip_disks.difference(&old.skip_disks);
     limits.extend(skipped.map(|disk| format!("none of disk {disk}")));
     limits
+}
+
+/// The longest time between two backups: the interval, or the time outside the policy's hours.
+fn longest_gap_s(rules: &Rules) -> u32 {
+    rules.every_s.max(Rules::default_max_age_s(0, rules.hours))
+}
+
+/// Describes a VM that leaves its backup policy for another cluster, whose policies this one does not know.
+pub(super) fn left_behind((before, old): (&State, &Vm), new: &Vm) -> Option<(Effect, String)> {
+    // A standby's copies use the same transfers.
+    let leaves = old.outgoing().is_none()
+        && new.outgoing().is_some()
+        && before.outbound(&old.project).is_none();
+    let policy = before.backup_policy_of(old).filter(|_| leaves && !old.keeps_no_data(before))?;
+
+    let predicate =
+        format!("leaves backup policy {} behind, and needs one in the other cluster", policy.name);
+    Some((Effect::NoBackups, predicate))
 }
 
 /// Counts what expires only because `row` has changed, as after the end of a pause or in another time zone.

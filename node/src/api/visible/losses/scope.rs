@@ -11,6 +11,7 @@ use domain::{
     table::{Resource, Row},
 };
 
+use super::firewalls::accepts_every_source;
 use crate::api::visible::{
     CallerView,
     effect::{Consequence, Effect, about},
@@ -101,7 +102,7 @@ impl Selection<'_> {
     }
 
     fn narrowing(self, new: Selection) -> Option<String> {
-        new.is_widened_by(self).then(|| format!("applies only to {new}, and no longer to {self}"))
+        (!self.is_part_of(new)).then(|| format!("applies only to {new}, and no longer to {self}"))
     }
 }
 
@@ -117,11 +118,6 @@ impl std::fmt::Display for Selection<'_> {
         }
         project.map_or(Ok(()), |project| write!(f, " in project {project}"))
     }
-}
-
-fn accepts_every_source(spec: &FirewallSpec) -> bool {
-    (spec.from.is_none() && spec.from_prefixes.is_empty())
-        || spec.from_prefixes.iter().any(|prefix| prefix.length() == 0)
 }
 
 fn opens_all_ports(spec: &FirewallSpec) -> bool {
@@ -181,6 +177,9 @@ fn project_widening(old: &Project, new: &Project) -> Option<String> {
         if had_it && !has_it {
             lost.push(limit);
         }
+    }
+    if !old.disk_limits.is_unlimited() && new.disk_limits.is_unlimited() {
+        lost.push("disk limits");
     }
     if old.isolated && !new.isolated {
         lost.push("isolation");

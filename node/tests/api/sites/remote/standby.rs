@@ -57,7 +57,7 @@ async fn project_survives_its_site_as_rehearsed_and_returns() {
         ("standby set shop --to muc --rpo 10s --check wbe=agent", 0, "names VM wbe"),
     ]);
     ber.await_output("standby get shop", "there is no network lan").await;
-    ber.shell.ok(&format!("{SET} --rpo 1m"));
+    ber.shell.ok(&format!("{SET} --rpo 1m --accept-loss standby"));
     muc.await_output(STATE, "shop,ok,3").await;
     ber.shell.check(&[("standby rehearse shop", 1, "run this in cluster muc")]);
     let report = |line: &str| serde_json::from_str::<Value>(&muc.shell.ok(line).out).unwrap();
@@ -181,7 +181,7 @@ async fn manifest_replaces_the_whole_standby() {
     ber.shell.write("exported.yaml", &ber.shell.ok("standby list -o manifest").out);
     ber.shell.check(&[
         ("apply -f exported.yaml", 0, "unchanged"),
-        ("apply -f plain.yaml", 0, "check \"tcp:22\" → -"),
+        ("apply -f plain.yaml --accept-loss standby", 0, "check \"tcp:22\" → -"),
         ("apply -f plain.yaml", 0, "unchanged"),
     ]);
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
@@ -239,5 +239,26 @@ async fn project_switches_over_after_both_sites_are_maintained() {
     }
     ber.await_output("standby switchover shop", "handed over to cluster muc").await;
     muc.await_output(PHASE, "db,running").await;
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn copies_keep_their_firewall_and_their_interval() {
+    let start = async || super::Site::of(crate::harness::Lab::start_with_networks(1, 1).await);
+    let (ber, muc) = tokio::join!(start(), start());
+    ber.add_peer("muc", &muc);
+    muc.add_peer("ber", &ber);
+    ber.lab.create_image("tiny").await;
+
+    for site in [&ber, &muc] {
+        site.shell.ok("network create lan -p shop --prefix 10.200.0.0/24");
+        site.shell.ok("firewall create pg -p shop --to app=db --from app=web --port 5432");
+    }
+    ber.shell.ok("vm create db -p shop --image tiny --nic lan --label app=db");
+    ber.shell.ok("standby set shop --to muc --rpo 1h");
+    muc.await_output(STATE, "shop,ok,1").await;
+
+    muc.shell.check(&[("firewall delete pg -p shop", 1, "VM db loses its last firewall")]);
+    ber.shell.check(&[("standby set shop --to muc --rpo 1d", 1, "`--accept-loss standby`")]);
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
 }

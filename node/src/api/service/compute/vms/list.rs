@@ -1,6 +1,6 @@
 //! Lists of VMs, with pagination, text search and counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use domain::{rejected::Rejected, vm::Vm};
 use proto::{convert, v1};
@@ -9,7 +9,7 @@ use tonic::Status;
 use super::{Api, MESSAGE};
 use crate::api::{
     call, errors,
-    filter::Filter,
+    filter::{Filter, nearest},
     list::{CallerCursors, LazyRow, page_of_many, remaining},
     search_terms::SearchTerms,
     visible::CallerView,
@@ -101,12 +101,27 @@ fn count_vms<'a>(view: &'a CallerView, vms: impl Iterator<Item = &'a Vm>) -> v1:
     v1::VmCounts { total, phases, hosts, projects }
 }
 
-/// Refuses a misspelt host or project after `!=`, which would spare no VM. `source` is the request's field.
+/// Refuses a misspelt label, host or project with `!=`, which would spare no VM. `source` is the request's field.
 pub(super) fn ensure_exclusions_exist(
     view: &CallerView,
     filter: &Filter,
     source: &str,
 ) -> Result<(), Rejected> {
+    for key in filter.excluded_labels() {
+        let vms =
+            view.projects_of("-")?.into_iter().flat_map(|project| view.vms_from(project, None));
+        let keys: BTreeSet<&str> =
+            vms.flat_map(|vm| vm.spec.labels.keys()).map(|key| key.as_str()).collect();
+
+        // A label that resembles no other may just not be in use yet.
+        if !keys.contains(key)
+            && let Some(found) = nearest(key, keys.into_iter())
+        {
+            let problem = format!("no VM has the label {key:?}; did you mean {found:?}?");
+            return Err(convert::invalid(source, problem));
+        }
+    }
+
     // Other callers must not learn which names exist.
     let Ok(state) = view.full_state() else { return Ok(()) };
 
