@@ -3435,6 +3435,7 @@ var toggle = (name2) => ({ value }) => ({ [`${name2}=${Boolean(value)}`]: true }
 var pairs = (name2) => ({ value }) => ({ [name2]: toPairs(value) });
 var entries = (name2, removal = "-") => ({ edits }) => ({ [name2]: edits.map(({ entry, after }) => after === void 0 ? entry + removal : `${entry}=${after}`) });
 var selector = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
+var unlessCleared = (spelling) => (typed) => typed.value === void 0 ? void 0 : spelling(typed);
 var ifNew = (spelling, otherwise) => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
 var inStart = () => ({});
 var difference = (add2, remove8) => ({ edits: [edit2] }) => {
@@ -3671,8 +3672,8 @@ var COMMANDS = {
       to: option("to"),
       rpoSeconds: option("rpo"),
       rtoSeconds: option("rto"),
-      check: checks,
-      checks,
+      check: unlessCleared(checks),
+      checks: unlessCleared(checks),
       timeoutSeconds: option("check-timeout"),
       rehearsals: option("rehearse"),
       timeZone: option("time-zone"),
@@ -3680,8 +3681,8 @@ var COMMANDS = {
       leaseSeconds: option("lease"),
       bandwidthMibPerSecond: option("bandwidth"),
       "remote.keepSeconds": option("keep"),
-      "remote.networks": pairs("map-network"),
-      "remote.pools": pairs("map-pool")
+      "remote.networks": unlessCleared(pairs("map-network")),
+      "remote.pools": unlessCleared(pairs("map-pool"))
     }
   },
   network: {

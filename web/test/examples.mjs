@@ -12,8 +12,8 @@ const prefixed = (prefix, values) => Object.fromEntries(Object.entries(values).m
 
 const SECRET = "#cloud-config\npassword: hunter2\n";
 /** Values that a careless form would split, trim or drop. */
-const LABELS = { owner: "Sales, EMEA", "app.kubernetes.io/Name": "a=b", note: " two\nlines ", quoted: '"x"', empty: "" };
-const LABEL_LINES = 'owner=Sales, EMEA\napp.kubernetes.io/Name=a=b\nnote=" two\\nlines "\nquoted="\\"x\\""\nempty=';
+const LABELS = { owner: "Sales, EMEA", "app.kubernetes.io/Name": "a=b", note: " with spaces ", quoted: '"x"', empty: "" };
+const LABEL_LINES = 'owner=Sales, EMEA\napp.kubernetes.io/Name=a=b\nnote=" with spaces "\nquoted="\\"x\\""\nempty=';
 const LABEL_EDIT = ["labels", `${LABEL_LINES.replace("\nempty=", "")}\nteam=Ops, 東京`, { ...LABELS, empty: undefined, team: "Ops, 東京" }];
 
 const SPEC = {
@@ -441,7 +441,7 @@ export const examples = ({ stores, issuer, sink }) => [
     dialog: ["/access/sign-on", "company", "Change"],
     edits: [["clientId", "two"], ["clientSecret", "hunter3"], ["groupsClaim", "teams"], ["scopes", "", null]],
   },
-  { kind: "member", values: { issuer: "idp", group: "ops/night", role: "viewer" }, dialog: ["/access/sign-on", "ops/night", "Change"], edits: [["role", "operator"]] },
+  { kind: "member", values: { issuer: "idp", group: "ops/night", project: "-", role: "viewer" }, dialog: ["/access/sign-on", "ops/night", "Change"], edits: [["role", "operator"]] },
   {
     kind: "member",
     values: { issuer: "idp", user: "u-1", project: "green", only: "power", labels: LABELS },

@@ -18,6 +18,8 @@ import { activate, button, runLine } from "./steps.mjs";
 const directory = await mkdtemp(join(tmpdir(), "novacron-inputs-"));
 const issuers = [await startProvider("http://127.0.0.1", "RS256"), await startProvider("http://127.0.0.1", "RS256")];
 const sink = await startSink();
+// The edits take limits away, and the commands have no terminal to ask on.
+process.env.NOVACRON_ACCEPT_LOSSES = "all";
 const EXAMPLES = examples({ stores: directory, issuer: issuers[1].url, sink: sink.address });
 
 let cluster;
@@ -47,6 +49,7 @@ before(async () => {
   await api("POST", "/v1/projects/default/networks", { name: "lab" });
   await api("PUT", "/v1/address-pools/public", { first: "198.51.100.10", last: "198.51.100.20" });
   await api("POST", "/v1/projects/default/vms", { name: "other", spec: { image: "os", vcpus: 1, memoryMib: 64, nics: [{ network: "lab" }] } });
+  await api("POST", "/v1/projects/default/firewalls", { name: "base", spec: { ports: ["443"] } });
   await api("POST", "/v1/issuers", { name: "idp", url: issuers[0].url, clientId: "novacron" });
 
   await api("POST", "/v1/providers", { name: "cloud", kind: "simulator", credentials: "YW55", regions: ["north"], vcpusMax: 8, priceMaxMicrosPerHour: 1e6 });
@@ -109,7 +112,8 @@ async function create(example) {
 
   const stored = await read(example);
   for (const { path, read } of kinds[kind].inputs) {
-    if (read && values[path] !== undefined) assert.deepEqual(stored[path] ?? false, values[path], `the example's ${path} is stored`);
+    // The whole cluster is stored as no project.
+    if (read && ![undefined, "-"].includes(values[path])) assert.deepEqual(stored[path] ?? false, values[path], `the example's ${path} is stored`);
   }
   return stored;
 }

@@ -46,6 +46,8 @@ const pairs = (name: string): Spelling => ({ value }) => ({ [name]: toPairs(valu
 const entries = (name: string, removal = "-"): Spelling => ({ edits }) => ({ [name]: edits.map(({ entry, after }) => (after === undefined ? entry + removal : `${entry}=${after}`)) });
 /** The labels of a `set` replace the old ones, so the last ones must be removed by name. */
 const selector: Spelling = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
+/** For an option that cannot remove a value. */
+const unlessCleared = (spelling: Spelling): Spelling => (typed) => (typed.value === undefined ? undefined : spelling(typed));
 const ifNew = (spelling: Spelling, otherwise?: Spelling): Spelling => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
 /** For an input that `start` has named. */
 const inStart: Spelling = () => ({});
@@ -297,8 +299,8 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
       to: option("to"),
       rpoSeconds: option("rpo"),
       rtoSeconds: option("rto"),
-      check: checks,
-      checks,
+      check: unlessCleared(checks),
+      checks: unlessCleared(checks),
       timeoutSeconds: option("check-timeout"),
       rehearsals: option("rehearse"),
       timeZone: option("time-zone"),
@@ -306,8 +308,8 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
       leaseSeconds: option("lease"),
       bandwidthMibPerSecond: option("bandwidth"),
       "remote.keepSeconds": option("keep"),
-      "remote.networks": pairs("map-network"),
-      "remote.pools": pairs("map-pool"),
+      "remote.networks": unlessCleared(pairs("map-network")),
+      "remote.pools": unlessCleared(pairs("map-pool")),
     },
   },
   network: {

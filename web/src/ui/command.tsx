@@ -29,16 +29,16 @@ export function novacron(verb: string, names: (string | undefined)[] = [], optio
   return parts.join(" ");
 }
 
-/**
- * The `--project` value for VM, disk and lock commands, which assume `default`. Other commands without the option apply to
- * the whole cluster.
- */
 /** In place of a project, it stands for the whole cluster. */
 export const WHOLE_CLUSTER = "-";
 
 /** The option that says where a credential or a member has its role. */
 export const scopeOption = (project = ""): Options => (["", WHOLE_CLUSTER].includes(project) ? { cluster: true } : { project });
 
+/**
+ * The `--project` value for VM, disk and lock commands, which assume `default`. Other commands without the option apply to
+ * the whole cluster.
+ */
 export const inProject = (project?: string) => (project === "default" ? undefined : project);
 
 /** Adds `-A` to a list command, unless the credential is limited to one project. */
