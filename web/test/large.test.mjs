@@ -19,7 +19,7 @@ after(() => (browser ?? cluster)?.end());
 
 test("one VM among 5,000 is found, explained and restarted in seven steps", async () => {
   const { spec, etag, host } = await call(cluster, "GET", PATH);
-  await call(cluster, "PATCH", PATH, { spec: { ...spec, vcpus: spec.vcpus + 1, description: "Sends the invoices" }, etag });
+  await call(cluster, "PATCH", PATH, { spec: { ...spec, vcpus: spec.vcpus + 1, cpu: "host", description: "Sends the invoices" }, etag });
   const page = await browser.visit("/");
   const tab = (name) => page.locator(".tabs").getByRole("link", { name }).click();
   // Each step is one thing that the user does, and what the page must then say.

@@ -237,7 +237,7 @@ async fn vms_run_only_where_their_rules_allow() {
             ("apply -f anywhere.yaml", 1, "may run outside dach"),
             ("apply -f anywhere.yaml --accept-loss place", 0, "updated"),
             ("territory delete dach", 0, "deleted"),
-            ("vm update web --latency frankfurt- --attested none", 0, ""),
+            ("vm update web --latency frankfurt- --attested none --accept-loss place", 0, ""),
             ("location delete frankfurt", 0, "deleted"),
             // The snapshot's rules name places that no longer exist.
             ("vm create copy --from web/one", 0, ""),
