@@ -47,7 +47,9 @@ def dev_cluster(directory):
 def environment(tmp_path, monkeypatch):
     """Points all tools away from the user's files."""
     for name in list(os.environ):
-        if name.startswith(("NOVACRON_PROJECT", "NOVACRON_ACCEPT", "NOVACRON_CONTEXT", "TF_", "ANSIBLE_", "XDG_", "SSH_AUTH")):
+        if name.startswith(
+            ("NOVACRON_PROJECT", "NOVACRON_ACCEPT", "NOVACRON_CONTEXT", "TF_", "ANSIBLE_", "XDG_", "SSH_AUTH")
+        ):
             monkeypatch.delenv(name)
     (tmp_path / "collections").mkdir()
     (tmp_path / "collections" / "ansible_collections").symlink_to(ROOT / "ansible")

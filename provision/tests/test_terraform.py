@@ -35,7 +35,9 @@ def test_changes_touch_only_their_resource(tofu, cluster, monkeypatch):
     novacron("vm migrate web")
     assert tofu.plan() == {}
 
-    viewer = json.loads(cluster.read_text()) | {"bearer": get("credential create viewer --cluster --role viewer")["bearer"]}
+    viewer = json.loads(cluster.read_text()) | {
+        "bearer": get("credential create viewer --cluster --role viewer")["bearer"]
+    }
     Path("viewer.json").write_text(json.dumps(viewer))
     assert tofu.plan(shop(), provider={"novacron": {"access": "viewer.json"}}) == {}, tofu.text
 
@@ -113,7 +115,10 @@ def test_generated_configuration_of_an_import_changes_nothing(tofu):
         ({"vm.a": {**SMALL, "name": "a", "placement": {"scoring": "pack", "country": ["DE"]}}}, "no key `country`"),
         ({"vm.a": {**SMALL, "name": "a", "nics": [{"network": "nat", "adress": "x"}]}}, "`nics[0]` has no key"),
         ({"vm.a": {**SMALL, "name": "a", "nics": {"network": "nat"}}}, "`nics` must be a list"),
-        ({"vm_group.a": {"name": "a", "max": 1, "template": SMALL | {"rent": {"spott": True}}}}, "`template.rent` has no"),
+        (
+            {"vm_group.a": {"name": "a", "max": 1, "template": SMALL | {"rent": {"spott": True}}}},
+            "`template.rent` has no",
+        ),
         ({"backup_policy.a": {"name": "a", "keep": {"last": 1, "day": 30}}}, "`keep` has no key `day`"),
         ({"credential.a": {"name": "a", "role": "admin", "project": ""}}, "`project` is empty"),
         ({"credential.a": {"name": "a", "role": "admin"}}, "`-` for the whole cluster"),

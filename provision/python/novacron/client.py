@@ -34,7 +34,12 @@ LIMITS = dict.fromkeys(["CreateFirewall", "UpdateFirewall"], ("fromPrefixes", "p
 
 # The calls whose objects belong either to a project or to the whole cluster: by their request, or by a field of it.
 OWNED = re.compile(r"(Create|Get|Revoke)Credential|(Add|Get|Remove)Member|(Create|Get|Delete|Retire|Undelete)Image")
-OWNED_BODIES = {"SetBackupPolicy": "policy", "SetMigrationPolicy": "policy", "SetAlertRule": "rule", "SetSilence": "what"}
+OWNED_BODIES = {
+    "SetBackupPolicy": "policy",
+    "SetMigrationPolicy": "policy",
+    "SetAlertRule": "rule",
+    "SetSilence": "what",
+}
 
 
 def query(fields: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
@@ -97,7 +102,9 @@ class Client(Methods):
         if self._chosen_project == "":
             raise Error(EMPTY_PROJECT)
         self.project = self._chosen_project or self._access.project
-        self.accept_losses = list(accept_losses or filter(None, os.environ.get("NOVACRON_ACCEPT_LOSSES", "").split(",")))
+        self.accept_losses = list(
+            accept_losses or filter(None, os.environ.get("NOVACRON_ACCEPT_LOSSES", "").split(","))
+        )
         self.timeout = timeout
         self._nodes = list(self._access.endpoints)
         self._tls = ssl.create_default_context(cadata=self._access.authority)
