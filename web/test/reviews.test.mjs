@@ -1,11 +1,11 @@
 // What all forms share: the dry run before a change, used names, sizes without a unit, and secrets that pages do not read.
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { call, untilEnded } from "./api.mjs";
+import { call, until, untilEnded } from "./api.mjs";
 import { open } from "./browser.mjs";
 import { start } from "./cluster.mjs";
 import { eventually } from "./eventually.mjs";
-import { accessible, act, button, fill, heading, refused, row, run, runLine, submit, type } from "./steps.mjs";
+import { accessible, act, button, fill, heading, refused, run, runLine, submit, type } from "./steps.mjs";
 
 const PROJECT = "/v1/projects/default";
 const USER_DATA = "#cloud-config\npassword: hunter2\n";
@@ -90,13 +90,14 @@ test("an abandoned edit returns only for its own object, and says so", async () 
 });
 
 test("a warning is shown before the change", async () => {
-  const page = await browser.visit("/policies", { reviews: true });
-  await send(await fill(button(page, "New policy"), { Name: "wide" }));
+  await createVm("managed", { labels: { "managed-by": "terraform" } });
+  const page = await browser.visit("/vms/default/managed", { reviews: true });
+  await send(await fill(button(page, "Change"), { CPUs: "2" }));
   const question = page.getByRole("alertdialog");
-  await question.getByRole("list", { name: "Warnings" }).getByText(/wide/).waitFor();
-  assert.equal((await api("GET", "/v1/migration-policies")).migrationPolicies, undefined);
+  await question.getByRole("list", { name: "Warnings" }).getByText(/Terraform/).waitFor();
+  assert.equal((await specOf("managed")).vcpus, 1);
   await button(question, "Continue").click();
-  await row(page, "Policies", "wide").waitFor();
+  await until(cluster, `${PROJECT}/vms/managed`, ({ spec }) => spec.vcpus === 2);
 });
 
 /** Each entry has the page, the button, the first input, what differs in the second, and the object that must stay. */

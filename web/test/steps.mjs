@@ -72,10 +72,10 @@ export async function submit(dialog) {
 }
 export const act = async (opens, fields) => submit(await fill(opens, fields));
 
-/** Runs a dialog's command instead of submitting it. */
+/** Runs a dialog's command instead of submitting it. A terminal would ask about its losses. */
 export async function actByCommand(opens, fields) {
   const dialog = await fill(opens, fields);
-  await run(dialog, "");
+  await run(dialog, "--accept-loss all");
   await button(dialog, "Cancel").click();
 }
 

@@ -153,7 +153,7 @@ async fn guest_keeps_its_limits_through_snapshot_attach_migration_and_move() {
     bench.run("project update default --disk-iops 8");
     bench.await_limit("capped", 3, 8.0 / REQUESTS_PER_MIB);
 
-    bench.run("project update default --disk-iops unlimited");
+    bench.run("project update default --disk-iops unlimited --accept-loss scope");
     bench.run("vm update db --disk-bandwidth unlimited --nic bridge:br7");
     bench.await_rate("unlimited", 3, |rate| rate > 5.0);
     bench.await_nic_rules(|rules| !rules.contains("novacron_limit"));
