@@ -3434,7 +3434,10 @@ var flag = (name2) => ({ value }) => value ? { [name2]: true } : void 0;
 var toggle = (name2) => ({ value }) => ({ [`${name2}=${Boolean(value)}`]: true });
 var pairs = (name2) => ({ value }) => ({ [name2]: toPairs(value) });
 var entries = (name2, removal = "-") => ({ edits }) => ({ [name2]: edits.map(({ entry, after }) => after === void 0 ? entry + removal : `${entry}=${after}`) });
-var selector = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
+var term = (key, value) => `${key}=${/^[\w./:@+-]+$/.test(value) ? value : `"${value.replace(/["\\]/g, "\\$&")}"`}`;
+var terms = ({ value }) => ({ label: Object.entries(value).map(([key, text3]) => term(key, text3 ?? "")) });
+var changedTerms = ({ edits }) => ({ label: edits.map(({ entry = "", after }) => after === void 0 ? `${entry}-` : term(entry, String(after))) });
+var selector = (typed) => (Object.keys(typed.value ?? {}).length ? terms : changedTerms)(typed);
 var unlessCleared = (spelling) => (typed) => typed.value === void 0 ? void 0 : spelling(typed);
 var ifNew = (spelling, otherwise) => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
 var inStart = () => ({});
@@ -3622,7 +3625,7 @@ var COMMANDS = {
     start: ({ name: name2 }, isNew, { store }) => [isNew ? "backup-policy set" : "backup-policy update", [name2], isNew ? { snapshots: store === "", replica: store === void 0 } : {}],
     options: {
       project: option("project", WHOLE_CLUSTER),
-      labels: entries("label"),
+      labels: changedTerms,
       store: ifNew(option("store")),
       copyTo: option("copy-to", null),
       everySeconds: option("every"),
@@ -3730,7 +3733,7 @@ var COMMANDS = {
   member: {
     start: ({ issuer, user, group, project: project2 }) => ["member add", [], { issuer, user, group, ...scopeOption(project2) }],
     replaces: true,
-    options: { role: option("role"), only: list("only"), labels: pairs("label") }
+    options: { role: option("role"), only: list("only"), labels: terms }
   }
 };
 
@@ -5987,15 +5990,15 @@ function Filter({ label: label3, suggest: suggest2 }) {
   const id2 = j();
   const [open3, setOpen] = s(false);
   const [chosen, choose] = s();
-  const [, before = "", not = "", term2 = ""] = /^(.*\s|)([!-]?)(\S*)$/.exec(filter) ?? [];
-  const options = A(() => open3 && suggest2?.(term2, before).filter((option2) => option2.term !== term2) || [], [open3, filter, suggest2]);
+  const [, before = "", not = "", term3 = ""] = /^(.*\s|)([!-]?)(\S*)$/.exec(filter) ?? [];
+  const options = A(() => open3 && suggest2?.(term3, before).filter((option2) => option2.term !== term3) || [], [open3, filter, suggest2]);
   const at = options.findIndex((option2) => option2.term === chosen);
   const type = (q, open4 = true) => {
     setQuery({ q });
     setOpen(open4);
     choose(void 0);
   };
-  const accept2 = ({ term: term3, rows }) => type(`${before}${not}${term3}${rows === void 0 ? "" : " "}`, rows === void 0);
+  const accept2 = ({ term: term4, rows }) => type(`${before}${not}${term4}${rows === void 0 ? "" : " "}`, rows === void 0);
   const press = (event) => {
     const next = { ArrowDown: (at + 1) % options.length, ArrowUp: Math.max(0, at) - 1 }[event.key];
     if (next !== void 0) open3 ? choose(options.at(next)?.term) : setOpen(true);
@@ -6881,11 +6884,11 @@ function parse(filter) {
     const part = not ? typed.slice(1) : typed;
     const [, name2 = "", sign2, rest = ""] = /^([^:=<>]+)([:=]|[<>]=?)(.+)$/.exec(part) ?? [];
     const values = sign2 === ":" ? rest.split(",") : [sign2 ? rest : part];
-    const [term2, field] = [{ not, values, matches: matcher(values) }, name2.toLowerCase()];
-    if (!sign2) return term2;
-    if (sign2 === "=") return { ...term2, label: name2 };
-    if (sign2 !== ":") return { ...term2, field, compare: comparison(field, sign2, rest) };
-    return field === "no" ? { ...term2, field: "has", not: !not } : { ...term2, field };
+    const [term3, field] = [{ not, values, matches: matcher(values) }, name2.toLowerCase()];
+    if (!sign2) return term3;
+    if (sign2 === "=") return { ...term3, label: name2 };
+    if (sign2 !== ":") return { ...term3, field, compare: comparison(field, sign2, rest) };
+    return field === "no" ? { ...term3, field: "has", not: !not } : { ...term3, field };
   });
 }
 function matchesTerm({ field, label: label3, values, matches: matches2, compare: compare3 }, data, computed) {
@@ -7031,8 +7034,8 @@ var searchData = ({ project: project2, vm, host, change: change2, status: status
 function AdvicePage() {
   const plan2 = usePlan();
   const all = useList("/v1/advice?all=true&page.pageSize=1000", "advice", ["advice", "vm", "host"]) ?? [];
-  const terms2 = parse(useQuery("q"));
-  const rows = all.filter((row) => matchesFilter(terms2, searchData(row)));
+  const terms3 = parse(useQuery("q"));
+  const rows = all.filter((row) => matchesFilter(terms3, searchData(row)));
   const [open3, earlier] = [rows.filter(isOpen2), rows.filter((row) => !isOpen2(row))];
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = open3.filter((row) => chosen.has(row.id) && mayAct(row));
@@ -7042,7 +7045,7 @@ function AdvicePage() {
     all.length > 0 && a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
       a(Filter, { label: t40.filter }),
       picked.length > 0 && a(Selected, { rows: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
-      !terms2.length && a(Command, { line: novacron("advice list", [], { all: earlier.length > 0 }) })
+      !terms3.length && a(Command, { line: novacron("advice list", [], { all: earlier.length > 0 }) })
     ] }),
     open3.length > 0 && a(Table, { name: TITLE2, columns: COLUMNS5, rows: open3, id: ({ id: id2 }) => id2, order: "-savesMicrosPerMonth", selection: hasRole("operator") ? { chosen, choose } : void 0 }),
     all.length > 0 && !rows.length && a("p", { class: "nothing", children: text2.vms.none }),
@@ -7137,7 +7140,7 @@ var deleteSilence = ({ name: name2 }) => void change("DELETE", urlPath`/v1/silen
 
 // src/ui/selector.ts
 var compared = (key, sign2, value) => `${key}${sign2}${/^[\w.-]+$/.test(value) ? value : JSON.stringify(value)}`;
-function term({ not, field, label: label3, values, compare: compare3 }, names) {
+function term2({ not, field, label: label3, values, compare: compare3 }, names) {
   const [value = ""] = values;
   if (compare3 || values.length !== 1 || value.includes("*") || value.includes(" AND ")) return void 0;
   if (label3) return compared(`labels.${label3}`, not ? "!=" : "=", value);
@@ -7153,19 +7156,19 @@ function textAt(row, path15) {
   const found = steps2.reduce((at, step) => at?.[step], row);
   return found === void 0 || found === null ? "" : String(found);
 }
-function matchesTerm2(row, term2) {
-  const [, path15 = "", sign2, written = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+function matchesTerm2(row, term3) {
+  const [, path15 = "", sign2, written = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term3) ?? [];
   const value = written.startsWith('"') ? JSON.parse(written) : written;
   const text3 = textAt(row, path15);
   return sign2 === ":" ? text3.includes(value) : text3 === value === (sign2 === "=");
 }
-var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
+var terms2 = (parts, names) => parts.map((part) => term2(part, names)?.split(" AND "));
 function selector2(parts, names, all, shown2) {
   if (!parts.length) return "";
-  const found = terms(parts, names);
+  const found = terms2(parts, names);
   if (found.includes(void 0)) return void 0;
-  const flat = found.flatMap((term2) => term2 ?? []);
-  const passes = (row) => flat.every((term2) => matchesTerm2(row, term2));
+  const flat = found.flatMap((term3) => term3 ?? []);
+  const passes = (row) => flat.every((term3) => matchesTerm2(row, term3));
   return shown2.every(passes) && all.filter(passes).length === shown2.length ? flat.join(" AND ") : void 0;
 }
 
@@ -10098,10 +10101,10 @@ function View({ list: list2 }) {
   const filter = useQuery("q");
   const all = A(() => parts.flatMap(({ name: name3, rows: rows2 = [] }) => rows2.map((row) => ({ ...row, cluster: name3 }))), [parts]);
   const rows = A(() => {
-    const terms2 = parse(filter);
+    const terms3 = parse(filter);
     return all.filter((row) => {
       const data = list2.search(row);
-      return matchesFilter(terms2, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
+      return matchesFilter(terms3, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
     });
   }, [all, filter]);
   if (disconnected) return a(Ended, { title: t85.disconnected });
@@ -13908,16 +13911,16 @@ function labelKeys(vms3) {
   for (const { spec } of vms3) for (const key in spec.labels) keys.add(key);
   return [...keys].sort();
 }
-function candidates(vms3, term2) {
-  const [, name2 = "", sign2, typed = ""] = /^([^:=]+)([:=])(.*)$/.exec(term2) ?? [];
+function candidates(vms3, term3) {
+  const [, name2 = "", sign2, typed = ""] = /^([^:=]+)([:=])(.*)$/.exec(term3) ?? [];
   const field = name2.toLowerCase();
-  const starting = (terms2) => terms2.filter((other) => other.toLowerCase().startsWith(term2.toLowerCase())).map((term3) => ({ term: term3 }));
+  const starting = (terms3) => terms3.filter((other) => other.toLowerCase().startsWith(term3.toLowerCase())).map((term4) => ({ term: term4 }));
   if (!sign2) return starting([...Object.keys(text2.filters.examples), ...labelKeys(vms3).map((key) => `${key}=`)]);
   if (field === "has" || field === "no") return starting(Object.keys(PROPERTIES).map((property) => `${field}:${property}`));
   const own2 = (values, key) => Object.entries(values ?? {}).flatMap(([other, value]) => other === key ? value : []);
   return counted3(vms3, (vm) => sign2 === "=" ? own2(vm.spec.labels, name2) : own2(searchData2(vm).fields, field), name2 + sign2, typed);
 }
-var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
+var suggest = (vms3, term3) => candidates(vms3, term3).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
 var t151 = text2.filters;
@@ -13999,13 +14002,13 @@ var t152 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
-  const found = terms(parts.filter((part) => !words2.includes(part)), NAMES3).flatMap((term2) => term2 ?? []);
+  const found = terms2(parts.filter((part) => !words2.includes(part)), NAMES3).flatMap((term3) => term3 ?? []);
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words2.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
 function listOptions(selector3) {
   const all = selector3.split(" AND ");
-  const groups2 = all.filter((term2) => term2.startsWith("group="));
-  return { selector: all.filter((term2) => !groups2.includes(term2)).join(" AND "), group: groups2[0]?.replace("group=", "") };
+  const groups2 = all.filter((term3) => term3.startsWith("group="));
+  return { selector: all.filter((term3) => !groups2.includes(term3)).join(" AND "), group: groups2[0]?.replace("group=", "") };
 }
 function Vms() {
   const cached = useRows(vms2);
@@ -14020,7 +14023,7 @@ function Vms() {
   const columns7 = A(() => columnsOf(columnIds, extras), [columnIds, extras]);
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = chosen.size ? rows.filter((vm) => chosen.has(id(vm))) : [];
-  const suggestions = F((term2, before) => suggest(matching2(cached, parse(before), extras), term2), [cached, extras]);
+  const suggestions = F((term3, before) => suggest(matching2(cached, parse(before), extras), term3), [cached, extras]);
   const ready = vms2.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [

@@ -49,7 +49,7 @@ before(async () => {
   await api("POST", "/v1/projects/default/networks", { name: "lab" });
   await api("PUT", "/v1/address-pools/public", { first: "198.51.100.10", last: "198.51.100.20" });
   await api("POST", "/v1/projects/default/vms", { name: "other", spec: { image: "os", vcpus: 1, memoryMib: 64, nics: [{ network: "lab" }] } });
-  await api("POST", "/v1/projects/default/firewalls", { name: "base", spec: { ports: ["443"] } });
+  await api("POST", "/v1/projects/default/firewalls", { name: "zone", spec: { ports: ["443"] } });
   await api("POST", "/v1/issuers", { name: "idp", url: issuers[0].url, clientId: "novacron" });
 
   await api("POST", "/v1/providers", { name: "cloud", kind: "simulator", credentials: "YW55", regions: ["north"], vcpusMax: 8, priceMaxMicrosPerHour: 1e6 });
@@ -192,7 +192,9 @@ async function checkCommands(example, stored, steps) {
   for (const { command, typed, path, value } of steps) {
     // A command has placeholders for secrets.
     for (const name of ["FILE", "URL_FILE"]) await writeFile(join(directory, name), String(typed));
-    await runLine(cluster.file, command.replace(/ TEXT\b/, ` ${typed}`), directory);
+    // `novacron api` sends its request as it is.
+    const accepting = command.replace("--json '{", `--json '{"mutation":{"acceptLosses":["all"]},`);
+    await runLine(cluster.file, accepting.replace(/ TEXT\b/, ` ${typed}`), directory);
 
     stored = withValue(stored, path, value);
     assert.deepEqual(await read(example), stored, command);

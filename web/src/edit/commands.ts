@@ -44,8 +44,12 @@ const toggle = (name: string): Spelling => ({ value }) => ({ [`${name}=${Boolean
 const pairs = (name: string): Spelling => ({ value }) => ({ [name]: toPairs(value as Values) });
 /** `KEY=VALUE` sets an entry, and the key with `removal` after it removes one. */
 const entries = (name: string, removal = "-"): Spelling => ({ edits }) => ({ [name]: edits.map(({ entry, after }) => (after === undefined ? entry + removal : `${entry}=${after}`)) });
+/** A selector has a value with spaces or punctuation in double quotes. */
+const term = (key: string, value: string) => `${key}=${/^[\w./:@+-]+$/.test(value) ? value : `"${value.replace(/["\\]/g, "\\$&")}"`}`;
+const terms: Spelling = ({ value }) => ({ label: Object.entries(value as Values).map(([key, text]) => term(key, text ?? "")) });
+const changedTerms: Spelling = ({ edits }) => ({ label: edits.map(({ entry = "", after }) => (after === undefined ? `${entry}-` : term(entry, String(after)))) });
 /** The labels of a `set` replace the old ones, so the last ones must be removed by name. */
-const selector: Spelling = (typed) => (Object.keys(typed.value ?? {}).length ? pairs("label") : entries("label"))(typed);
+const selector: Spelling = (typed) => (Object.keys(typed.value ?? {}).length ? terms : changedTerms)(typed);
 /** For an option that cannot remove a value. */
 const unlessCleared = (spelling: Spelling): Spelling => (typed) => (typed.value === undefined ? undefined : spelling(typed));
 const ifNew = (spelling: Spelling, otherwise?: Spelling): Spelling => (typed) => (typed.isNew ? spelling : otherwise)?.(typed);
@@ -249,7 +253,7 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
     start: ({ name }, isNew, { store }) => [isNew ? "backup-policy set" : "backup-policy update", [name], isNew ? { snapshots: store === "", replica: store === undefined } : {}],
     options: {
       project: option("project", WHOLE_CLUSTER),
-      labels: entries("label"),
+      labels: changedTerms,
       store: ifNew(option("store")),
       copyTo: option("copy-to", null),
       everySeconds: option("every"),
@@ -357,6 +361,6 @@ export const COMMANDS: Partial<Record<KindName, Command>> = {
   member: {
     start: ({ issuer, user, group, project }) => ["member add", [], { issuer, user, group, ...scopeOption(project) }],
     replaces: true,
-    options: { role: option("role"), only: list("only"), labels: pairs("label") },
+    options: { role: option("role"), only: list("only"), labels: terms },
   },
 };
