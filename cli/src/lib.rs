@@ -287,9 +287,11 @@ impl Session {
     /// names, so two scripts may use the same.
     async fn ensure_in_chosen_project(&self, kind: &str, name: &str) -> Result<()> {
         let chosen = Session::project_of_new();
-        let is_chosen = !["", WHOLE_CLUSTER].contains(&chosen.as_str());
-        let Some(kind) = provision::Kind::named(kind).filter(|_| is_chosen) else { return Ok(()) };
+        if ["", WHOLE_CLUSTER].contains(&chosen.as_str()) {
+            return Ok(());
+        }
 
+        let Some(kind) = provision::Kind::named(kind) else { return Ok(()) };
         let key = provision::Values::from_iter([("name".to_owned(), name.into())]);
         let Some(object) = Box::pin(self.cluster().read(kind, &key)).await? else { return Ok(()) };
         let owner = provision::text(&object, "project");

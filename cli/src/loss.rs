@@ -22,7 +22,7 @@ impl Session {
         }
     }
 
-    /// Says that the real change would be refused. Only a dry run has losses that nobody has accepted.
+    /// Says that the real change would be refused. Only a dry run returns unaccepted losses.
     fn hint_at_refusal(&self, losses: &[v1::Loss]) {
         let open = losses.iter().filter(|loss| self.client.is_refused_for(loss));
         let words = Vec::from_iter(BTreeSet::from_iter(open.map(|loss| loss.what.as_str())));

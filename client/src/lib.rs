@@ -202,7 +202,7 @@ impl Client {
         Ok(Some(v1::Mutation { request_id, since_revision, accept_losses, ..Default::default() }))
     }
 
-    /// Lets all later mutations accept these kinds of losses, as in `Mutation.accept_losses`.
+    /// Adds these kinds of losses to `Mutation.accept_losses` of all later changes.
     pub fn accept_losses(&self, kinds: impl IntoIterator<Item = String>) {
         self.accepted_losses.lock().extend(kinds);
     }

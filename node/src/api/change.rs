@@ -232,7 +232,7 @@ impl Api {
             self.view(None).await?.ensure_accepted(request.clone(), command.clone(), accepted);
         call::note(|facts| facts.refusal = checked.as_ref().err().map(|error| error.reason));
 
-        // A refused command is not proposed: by its turn it might succeed, with losses that nobody has seen.
+        // A refused command is not proposed: the state may change before it is applied, and it would then succeed unchecked.
         checked.map_err(errors::rejected)?;
         self.commit(request, command).await
     }

@@ -39,7 +39,7 @@ impl Shell {
         Shell { directory, access, accepted_losses: "" }
     }
 
-    /// Lets every command accept these losses, as in `NOVACRON_ACCEPT_LOSSES`.
+    /// Sets `NOVACRON_ACCEPT_LOSSES` for every command.
     pub fn accepting(self, accepted_losses: &'static str) -> Shell {
         Shell { accepted_losses, ..self }
     }

@@ -31,7 +31,7 @@ pub struct Owner {
 }
 
 impl Owner {
-    /// Returns the project of a request, or with `is_cluster` the whole cluster. That overrules the variable.
+    /// Returns the project of a request, or with `is_cluster` the whole cluster, even if NOVACRON_PROJECT is set.
     pub(crate) fn or_cluster(self, is_cluster: bool) -> Result<String> {
         if !is_cluster {
             return Ok(self.project);

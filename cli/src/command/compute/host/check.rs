@@ -33,7 +33,7 @@ pub struct Check {
 }
 
 pub(super) async fn run(session: &Session, options: Check) -> Result<()> {
-    // It changes only what it has created, and is there to find out whether a migration damages its guest.
+    // The check changes only its own objects, and must try the migration that could damage its guest.
     session.client.accept_losses([client::ALL_LOSSES.to_owned()]);
 
     if session.no_wait {

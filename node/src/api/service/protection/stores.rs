@@ -140,7 +140,7 @@ impl Stores for Api {
         let access = access.at(as_of_wall_ms)?;
         let object_lock = match message.object_lock {
             Some(true) => Some(access.lock_period(&self.backup_program).await?),
-            // Whoever has given a bucket a retention relies on it, and locks that nobody renews run out.
+            // A bucket's retention protects the backups only while their locks are renewed.
             None if as_of_wall_ms.is_none() => access.lock_period(&self.backup_program).await.ok(),
             Some(false) | None => None,
         };

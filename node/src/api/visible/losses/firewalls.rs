@@ -31,7 +31,7 @@ pub(super) fn vm_loss((before, old): (&State, &Vm), (after, new): (&State, &Vm))
     opened_port(&old, &new)
 }
 
-/// Compares the VMs that a group would create. It may have none at present.
+/// Compares a group's templates, which also covers a group without VMs.
 pub(super) fn group_loss(old: (&State, &VmGroup), new: (&State, &VmGroup)) -> Option<Loss> {
     let is_reachable = !new.1.template.spec.nics.is_empty();
     let [old, new] = [old, new].map(|(state, group)| firewalls_of_template(state, group));

@@ -116,7 +116,7 @@ fn lower_coverage(old: &Rules, new: &Rules) -> Vec<String> {
     if longest_gap_s(new) > longest_gap_s(old) {
         limits.push("a longer interval".to_owned());
     }
-    if let Some(store) = old.copy_to.as_ref().filter(|_| new.copy_to.is_none()) {
+    if let (Some(store), None) = (&old.copy_to, &new.copy_to) {
         limits.push(format!("no copy in store {store}"));
     }
 
